@@ -141,8 +141,11 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 		Progress: func(string) {}, // showWaiting replaces it on a terminal
 	}
 	job.Plan, err = o.makePlan(cmd, job, where, files)
-	if err != nil {
+	if isUsageError(err) {
 		return err
+	}
+	if err != nil {
+		return asUndecided(job.ConcludeWithoutPlan(cmd.Context(), o.request(where), files, err))
 	}
 	if err := job.FindService(cmd.Context()); err != nil {
 		return asUndecided(err)

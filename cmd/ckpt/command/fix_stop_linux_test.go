@@ -46,6 +46,7 @@ func TestRepeatedFixRepeatsTheRemainingSteps(t *testing.T) {
 
 func TestFailedFixSaysThatTheKubeletIsStopped(t *testing.T) {
 	damagedNode(t, "inactive dead", nil)
+	says(t, "fix --yes --root host --config /mistyped", exitUndecided, "/mistyped", saysStopped, startCommand)
 	if err := os.Mkdir(dir+"ckpt-fix.log", 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -187,4 +188,23 @@ func TestUndoDoesNotAwaitTheSettingsOfItsFlags(t *testing.T) {
 	says(t, "fix --yes --root host", exitGood)
 	says(t, "fix --undo --yes --root host --config /new.yaml", exitGood, "restarted the kubelet")
 	wantVerbs(t, "stop start stop start")
+}
+
+func TestCrashLoopOfAChangedUnitIsRepaired(t *testing.T) {
+	damagedNode(t, "activating auto-restart\nNeedDaemonReload=yes", nil)
+	putScript(t, "on-stop", "echo NeedDaemonReload=yes >>state")
+	says(t, "fix --yes --root host", exitBad, "the kubelet stays stopped, because", "wrote "+fakenode.CPUFile,
+		"next   sudo systemctl daemon-reload\n  then   "+startCommand)
+	wantVerbs(t, "stop")
+}
+
+func TestBootRepairsAFileFromTheFuture(t *testing.T) {
+	n := madeHere(t)
+	addBrace(n, fakenode.CPUFile)
+	afterBoot(n)
+	n.Write("host")
+	if err := os.Chtimes(dir+fakenode.CPUFile, time.Time{}, time.Now().AddDate(1, 0, 0)); err != nil {
+		t.Fatal(err)
+	}
+	says(t, "fix --boot --root host", exitGood, "wrote "+fakenode.CPUFile)
 }

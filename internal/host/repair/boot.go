@@ -40,8 +40,8 @@ func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, err error) {
 		return nil, j.Plan.Busy
 	}
 	for _, f := range j.Plan.Files {
-		// If the clock was wrong, an old file can look new. That errs on the safe side.
-		if info, err := os.Stat(f.Path); err == nil && info.ModTime().Before(j.Plan.Booted) {
+		// A file from the future is old too: a machine whose clock has no battery boots in the past after a power cut.
+		if info, err := os.Stat(f.Path); err == nil && (info.ModTime().Before(j.Plan.Booted) || info.ModTime().After(time.Now())) {
 			continue
 		}
 		fixed, revert := j.openDir().FixedAtBoot(f.Path, f.Old)

@@ -52,6 +52,23 @@ func (j *Job) Conclude(ctx context.Context, jobErr error) error {
 	return nil
 }
 
+// ConcludeWithoutPlan is like Conclude for a job that could not be planned because of planErr. files are those that the user has named.
+func (j *Job) ConcludeWithoutPlan(ctx context.Context, r Request, files []string, planErr error) error {
+	name := ""
+	if len(files) > 0 {
+		name = files[0]
+	}
+	o, _, _, err := r.ownerToUndo(name)
+	if err != nil || !o.isNode || j.Boot {
+		return planErr
+	}
+	j.Plan = Plan{Dir: o.dir, onNode: true}
+	if err := j.FindService(ctx); err != nil {
+		return planErr
+	}
+	return j.Conclude(ctx, planErr)
+}
+
 // reportHasAdvice reports whether the output ends with a bad answer for the whole node, whose advice then leads to the start.
 // That advice does not cover the changes that a plan awaits.
 func (j *Job) reportHasAdvice() bool {

@@ -47,9 +47,10 @@ func (j *Job) prepareServiceSteps(ctx context.Context) error {
 	}
 	interruptedRun := readPending(j.kubelet())
 	steps := j.chooseSteps(state.Phase, constraints.Dependents, interruptedRun)
-	// If a service that is down cannot be started, for example because it is masked, the files are still written, and the
+	// If a kubelet that is down cannot be started, for example because it is masked, the files are still written, and the
 	// operator is told what is in the way. That does not matter to a plan that awaits a change, because it has no start.
-	if state.Phase.isDown() && constraints.NoStart != nil && !j.Plan.Awaits.exist() {
+	isKubeletDown := state.Phase.isDown() || (state.Phase == Restarting && len(j.Plan.Files) > 0)
+	if isKubeletDown && constraints.NoStart != nil && !j.Plan.Awaits.exist() {
 		steps.Start, steps.Obstacle = false, constraints.NoStart
 	}
 	steps, refusal := j.passGate(steps, state.Phase, interruptedRun)

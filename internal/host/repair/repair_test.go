@@ -141,6 +141,7 @@ func TestOutcomes(t *testing.T) {
 		{"failed on good files", Failed, Running, "good", nil, false, ""},
 		{"masked and running", Running, Running, "bad", masked, false, "it is masked"},
 		{"masked and failed", Failed, Failed, "bad", masked, true, ""},
+		{"masked in a crash loop", Restarting, Stopped, "bad", masked, true, ""},
 		{"upheld", Running, Running, "bad", func(n *fakeNode, _ *Job) { n.constraints.NoStop = errInjected }, false, "injected"},
 		{"another release", Running, Stopped, "bad", forOtherRelease, true, ""},
 		{"fails after it listens", Running, Restarting, "bad", becomes(Running, Restarting), true, "the kubelet's own error"},

@@ -121,10 +121,13 @@ func (j *Job) StartCommand() string {
 	return Systemctl("start", append([]string{j.Service.Name()}, j.Steps.Dependents...)...)
 }
 
-// WhyNoStart says why a prepared job writes its files but does not start the kubelet, if the user's flags or the gate are the reason.
+// WhyNoStart says why a prepared job writes its files but does not start the kubelet, unless the kubelet was down already.
 func (j *Job) WhyNoStart() string {
 	if j.Steps.StartIsHeld {
 		return "the kubelet stays stopped; to accept this impact and start the kubelet, add --allow-loss"
+	}
+	if j.Steps.Stop && j.Steps.Obstacle != nil {
+		return "the kubelet stays stopped, because " + j.Steps.Obstacle.Reason
 	}
 	if j.Plan.Awaits.exist() && j.Needed() && !j.Boot {
 		return "the kubelet must stay stopped until you " + words.And(j.Plan.Awaits.instructions()...)
