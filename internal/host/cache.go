@@ -13,6 +13,12 @@ type Cache struct {
 	stdin   once[[]byte]
 	pods    once[*podList]
 	machine once[Machine]
+
+	// regularContainers are the kubelets' answers on the containers of pods.
+	regularContainers struct {
+		sync.Mutex
+		byUID map[string][]string
+	}
 }
 
 // once is the result of a read that is done when it is first needed.

@@ -201,6 +201,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.readAllocatedPodNames()
 	r.readSpecs()
 	r.dropInvalidPodNames()
+	r.readStoppedDevicePods(ctx)
 	r.readOutage(ctx)
 	crossChecker{r.snap, r.files, r.opts}.crossCheck()
 	return r.snap, nil

@@ -170,16 +170,17 @@ func TestBootLeavesToleratedDamage(t *testing.T) {
 	}
 }
 
-// What a new file cannot say, and a pod or a driver still counts on, is left to a person.
+// A driver still counts on its claims after a boot, so their file is left to a person.
 func TestBootLeaves(t *testing.T) {
-	for _, file := range []string{fakenode.AllocatedFile, "dra_manager_state"} {
+	for file, isLeft := range map[string]bool{fakenode.AllocatedFile: false, "dra_manager_state": true} {
 		n, dir := newFakeNode(t), t.TempDir()
 		n.Files[file] = nil // as after a power cut
 		afterBoot(n)
 		n.Write(dir)
 		before := contents(t, dir)
 		code, out, errs := run(0, nil, "fix", "--boot", "--root", dir)
-		if code != exitGood || contents(t, dir) != before || !strings.Contains(out, file+" is empty") || !strings.Contains(out, "--allow-loss") {
+		isUnchanged := contents(t, dir) == before
+		if code != exitGood || isUnchanged != isLeft || !strings.Contains(out, file+" is empty") || strings.Contains(out, "--allow-loss") != isLeft {
 			t.Errorf("%s: exit code %d: %s%s", file, code, out, errs)
 		}
 	}

@@ -72,6 +72,7 @@ func (o *fixOptions) writePlan(w io.Writer, job *repair.Job, show report.Options
 	}
 	var rows output.Rows
 	rows.Add("impact", job.Impact()...)
+	rows.Add("warning", job.Warnings()...)
 	rows.Add("note", job.WhyNoStart())
 	return writeRows(w, rows, show)
 }

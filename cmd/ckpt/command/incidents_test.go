@@ -33,7 +33,7 @@ func TestHarmlessRepairsNeedNoConsent(t *testing.T) {
 	}{
 		{"static-on-advice-ignored-1.37", "Done: wrote cpu_manager_state", true},
 		{"power-cut-during-resize-1.34", "4 assignments are read from actuated_pods_state", true},
-		{"gpu-pending-truncated-1.34", "/pull may be rejected", false},
+		{"gpu-pending-truncated-1.34", "/pull, which has no running app container", false},
 	} {
 		dir := incident(t, test.name)
 		if code, out, errs := runCkpt("fix", "--yes", "--root", dir); code != exitGood || !strings.Contains(out, test.want) {

@@ -15,18 +15,20 @@ import (
 )
 
 // A restart can reject a pod whose container with a device does not run. That is so for a moment whenever such a pod starts or ends.
+// The pods here have one container, so the risk is a warning, and only --strict has a reason to wait.
 func TestCheckWaitsForContainersThatStartOrEnd(t *testing.T) {
 	const never, soon = time.Hour, 3 * time.Second
 	limit := System().settleTime
 	for title, c := range map[string]struct {
-		startsAfter          time.Duration
-		kubeletStopped, list bool
-		restarts             int
-		wantCode             exitCode
-		wantWait             time.Duration
+		startsAfter                   time.Duration
+		kubeletStopped, list, lenient bool
+		restarts                      int
+		wantCode                      exitCode
+		wantWait                      time.Duration
 	}{
 		"starts soon":         {startsAfter: soon - time.Millisecond, wantCode: exitGood, wantWait: soon},
 		"keeps waiting":       {startsAfter: never, wantCode: exitBad, wantWait: limit},
+		"without --strict":    {startsAfter: never, lenient: true, wantCode: exitGood},
 		"is in a crash loop":  {startsAfter: soon, restarts: 3, wantCode: exitBad},
 		"no kubelet runs":     {startsAfter: soon, kubeletStopped: true, wantCode: exitBad},
 		"with a list of pods": {startsAfter: soon, list: true, wantCode: exitBad},
@@ -38,14 +40,40 @@ func TestCheckWaitsForContainersThatStartOrEnd(t *testing.T) {
 				n.Others["var/lib/kubelet/pods/"+dbUID+"/containers/app/5e6f7a8b"] = ""
 				n.Others[fmt.Sprint("var/log/pods/prod_db_", dbUID, "/app/", c.restarts, ".log")] = ""
 			}
-			flags := n.write(c.list)
+			flags := append(n.write(c.list), fmt.Sprint("--strict=", !c.lenient))
 			setRunning(t, flags[1], dbUID, false)
 			code, said, waited := verifyDuring(t, c.startsAfter, func() { setRunning(t, flags[1], dbUID, true) }, flags)
-			namesPod := strings.Contains(said, "prod/db may be rejected")
-			if code != c.wantCode || waited != c.wantWait || namesPod != (c.wantCode == exitBad) {
+			namesPod := strings.Contains(said, routineWarning)
+			if code != c.wantCode || waited != c.wantWait || namesPod != (c.wantWait != soon) {
 				t.Errorf("exit code %d after %v, want %d after %v:\n%s", code, waited, c.wantCode, c.wantWait, said)
 			}
 		})
+	}
+}
+
+// A container that has not started is worth waiting for only while its pod is new.
+func TestCheckWaitsOnlyForNewPods(t *testing.T) {
+	for age, wantWait := range map[time.Duration]time.Duration{4 * time.Second: 6 * time.Second, time.Minute: 0} {
+		flags := withUnstartedTrainer(t).write(false)
+		now := fakenode.LongAgo.Add(15 * time.Second)
+		records, _ := filepath.Glob(flags[1] + "/run/containers/storage/overlay-containers/*/userdata/config.json")
+		for _, file := range append(records, flags[1]+"/var/lib/kubelet/pods/"+dbUID) {
+			setModTime(t, file, now.Add(-age))
+		}
+		if _, said, waited := verifyDuring(t, 0, func() {}, flags); waited != wantWait {
+			t.Errorf("verify waits %v for a pod that is %v old, want %v:\n%s", waited, age, wantWait, said)
+		}
+	}
+}
+
+// An init container that has completed never runs again.
+func TestCheckDoesNotWaitForACompletedInitContainer(t *testing.T) {
+	n := withUnstartedTrainer(t)
+	n.Others["var/lib/kubelet/pods/"+dbUID+"/containers/trainer/1a2b3c4d"] = ""
+	flags := n.write(false)
+	setModTime(t, flags[1]+"/var/lib/kubelet/pods/"+dbUID, fakenode.LongAgo)
+	if code, said, waited := verifyDuring(t, 0, func() {}, flags); code != exitBad || waited != 0 {
+		t.Errorf("exit code %d after %v, want 1 at once:\n%s", code, waited, said)
 	}
 }
 
@@ -72,7 +100,7 @@ func TestCheckStopsWaitingOnABusyNode(t *testing.T) {
 		n.Encode(file, content)
 	}
 	n.Encode(fakenode.DeviceFile, devices)
-	flags := n.write(false)
+	flags := append(n.write(false), "--strict")
 	setRunning(t, flags[1], uids[0], false)
 	oneAfterAnother := func() {
 		for i := 1; i < len(uids); i++ {
@@ -93,7 +121,10 @@ func setRunning(t *testing.T, root, uid string, runs bool) {
 	if runs {
 		events = "populated 1\n"
 	}
-	scopes, _ := filepath.Glob(fmt.Sprintf("%s/sys/fs/cgroup/*/*/*/crio-%x.scope", root, sha256.Sum256([]byte(uid))))
+	scope := fmt.Sprintf("crio-%x.scope", sha256.Sum256([]byte(uid)))
+	guaranteed, _ := filepath.Glob(root + "/sys/fs/cgroup/*/*/" + scope)
+	burstable, _ := filepath.Glob(root + "/sys/fs/cgroup/*/*/*/" + scope)
+	scopes := append(guaranteed, burstable...)
 	setContent(t, scopes[0]+"/cgroup.events", events)
 	setContent(t, filepath.Dir(scopes[0])+"/cgroup.events", events)
 }

@@ -48,6 +48,7 @@ func storeFacts(v Facts) storedFacts {
 		DeviceNodes:   v.DeviceNodes,
 
 		StartedAsConfigured: v.StartedAsConfigured,
+		RegularContainers:   v.RegularContainers,
 	}
 }
 
@@ -72,6 +73,7 @@ func loadFacts(s storedFacts) Facts {
 		DeviceNodes:   s.DeviceNodes,
 
 		StartedAsConfigured: s.StartedAsConfigured,
+		RegularContainers:   s.RegularContainers,
 	}
 }
 

@@ -67,6 +67,8 @@ type Facts struct {
 	StaticPods    inventory.StaticPods
 	// ListedPods are this node's pods from the output of kubectl get pods, or nil if no list was given.
 	ListedPods []inventory.Spec
+	// RegularContainers are the app containers and sidecars of some pods, by UID, as the running kubelet named them.
+	RegularContainers map[string][]string
 
 	// StartedAsConfigured is set if the running kubelet started with the binary, flags and configuration that were collected.
 	StartedAsConfigured bool

@@ -51,6 +51,8 @@ type storedFacts struct {
 	// From format 4 on.
 	StartedAsConfigured bool          `json:"startedAsConfigured,omitzero"`
 	Cgroups             storedCgroups `json:"reservedCgroups,omitzero"`
+
+	RegularContainers map[string][]string `json:"regularContainers,omitzero"`
 }
 
 type storedIndex struct {

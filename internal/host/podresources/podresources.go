@@ -1,4 +1,5 @@
-// Package podresources asks a running kubelet for the NUMA nodes of its devices, which no file records.
+// Package podresources asks a running kubelet for what no file records: the NUMA nodes of its devices, and which containers
+// of a pod are init containers.
 //
 // It only reads, and waits no longer than its context allows.
 package podresources

@@ -40,3 +40,31 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// podResponse has the pod db with the containers a and b.
+const podResponse = "\x0a\x0e\x0a\x02db\x1a\x03\x0a\x01a\x1a\x03\x0a\x01b"
+
+func containersOf(encoded []byte, pod string) (names []string) {
+	_ = unixgrpc.Decode(encoded, func(response unixgrpc.Message) error { // a damaged response has no names
+		names = parseContainerNames(response, pod)
+		return nil
+	})
+	return names
+}
+
+func TestContainerNames(t *testing.T) {
+	for pod, want := range map[string][]string{"db": {"a", "b"}, "web": nil} {
+		if got := containersOf([]byte(podResponse), pod); !reflect.DeepEqual(got, want) {
+			t.Errorf("pod %s has the containers %q, want %q", pod, got, want)
+		}
+	}
+}
+
+func FuzzContainerNames(f *testing.F) {
+	f.Add([]byte(podResponse))
+	f.Fuzz(func(t *testing.T, message []byte) {
+		if names := containersOf(message, "db"); len(names) > len(message) {
+			t.Errorf("%d bytes have %d names", len(message), len(names))
+		}
+	})
+}

@@ -106,6 +106,14 @@ func (j *Job) Impact() []string {
 	return assess.RiskTexts(slices.Concat(p.Risks, p.fileRisks))
 }
 
+// Warnings describes the risks of a prepared job that need no consent, because every start of the kubelet has them.
+func (j *Job) Warnings() []string {
+	if j.Plan.after == nil || j.Plan.Refused() || len(j.Plan.Files) == 0 {
+		return nil
+	}
+	return assess.RoutineRiskTexts(j.Plan.after)
+}
+
 // recoveryAdvice tells the operator how to bring back a kubelet that the job leaves down. steps may be empty.
 func (j *Job) recoveryAdvice(steps []string) string {
 	if len(steps) == 0 {

@@ -35,7 +35,7 @@ type WaitingPod struct {
 type waitingContainer struct {
 	name    string
 	init    bool // it is proven to be an init container; see provenRole
-	started bool // false also if it does not run for an unknown reason; see isUnstarted
+	started bool // false also if it does not run for an unknown reason; see IsUnstarted
 	// cpus is the number of exclusive CPUs that it requests, and memory its request for each type of memory. They are zero
 	// or empty if the request is unknown, or if the container is not Guaranteed.
 	cpus   int
@@ -201,7 +201,7 @@ func (f *waitingFinder) guessUnlistedContainers(p *inventory.Pod) (anyRole, only
 		return false, false
 	}
 	if p.IsAllocated() { // allocated_pods_state lists the pod, but older releases leave out its init containers
-		onlyInit = !f.listsInitContainers && slices.ContainsFunc(p.Containers, isUnstarted)
+		onlyInit = !f.listsInitContainers && slices.ContainsFunc(p.Containers, inventory.Container.IsUnstarted)
 		return false, onlyInit
 	}
 	// If the pod was lost from allocated_pods_state, it may have an unstarted container that nothing on the node names. A
@@ -225,12 +225,7 @@ func (f *waitingFinder) isDebugContainer(p *inventory.Pod, c inventory.Container
 	}
 	// allocated_pods_state omits the container. Otherwise c.Resources would have been taken from there.
 	entryIsComplete := p.IsAllocated() && f.listsInitContainers
-	return entryIsComplete && isUnstarted(c)
-}
-
-// isUnstarted reports whether a container has not started, or does not run for an unknown reason.
-func isUnstarted(c inventory.Container) bool {
-	return c.State == inventory.NotStarted || c.State == inventory.NotRunning
+	return entryIsComplete && c.IsUnstarted()
 }
 
 // isActive reports whether a container runs, or waits to be restarted.
@@ -244,7 +239,7 @@ func isActive(c inventory.Container) bool {
 //   - A container that has started needs only a memory entry, and only if it is a completed app container whose entry is lost.
 func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Container) waitingContainer {
 	role := f.provenRole(p, c)
-	w := waitingContainer{name: c.Name, init: role == inventory.Init, started: !isUnstarted(c), numaNodes: c.Observed.NUMANodes}
+	w := waitingContainer{name: c.Name, init: role == inventory.Init, started: !c.IsUnstarted(), numaNodes: c.Observed.NUMANodes}
 	if c.Resources != nil && !isGuaranteed(*c.Resources) {
 		return w
 	}

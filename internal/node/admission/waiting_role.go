@@ -28,7 +28,7 @@ func (f *waitingFinder) provenRole(p *inventory.Pod, c inventory.Container) inve
 		return inventory.Init
 	case f.isMemoryReused(p, c): // a later container has taken over its memory
 		return inventory.Init
-	case isActive(c) && mustRunInTurn(p): // the pod's other container has to wait for it
+	case isActive(c) && p.MustRunInTurn(): // the pod's other container has to wait for it
 		return inventory.Init
 	}
 	return inventory.RoleUnknown
@@ -40,23 +40,4 @@ func (f *waitingFinder) isMemoryReused(p *inventory.Pod, c inventory.Container) 
 	return slices.ContainsFunc(f.memoryEntries[p.UID][c.Name], func(b kubelet.Block) bool {
 		return b.Type == memory && b.Size == 0
 	})
-}
-
-// mustRunInTurn reports whether a pod has exactly two containers that have not completed, and these cannot run together.
-// At least one of the two must be unstarted. If the other is running, it is therefore an init container.
-//
-// The evidence is the CPU weight of the pod's cgroup, which shows the most CPU that the containers request at one time.
-// For example, two containers that request 2 CPUs each cannot run together in a pod whose weight stands for 2 CPUs.
-func mustRunInTurn(p *inventory.Pod) bool {
-	remaining := slices.DeleteFunc(slices.Clone(p.Containers), func(c inventory.Container) bool { return c.State == inventory.Completed })
-	if len(remaining) != 2 || !slices.ContainsFunc(remaining, isUnstarted) {
-		return false
-	}
-	first, second := remaining[0].Resources, remaining[1].Resources
-	weightKnown := p.Observed != nil && p.Observed.MaxMilliCPU > 0
-	if first == nil || second == nil || !weightKnown {
-		return false
-	}
-	together := amountsOf(first.Requests)[cpu] + amountsOf(second.Requests)[cpu]
-	return together > p.Observed.MaxMilliCPU
 }

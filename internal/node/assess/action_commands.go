@@ -52,6 +52,9 @@ func RepeatPodList(command, given string, n *node.Snapshot, runsOnNode bool) str
 // commandHere prepares a ckpt command that the user is to run in the same place as the current one. If the current run
 // was given a list of pods with --pods, the returned command gets that list too.
 func (cmd commands) commandHere(command string) string {
+	if cmd.PodList == "-" && cmd.mayLackAPIServer() {
+		return command
+	}
 	return RepeatPodList(command, cmd.PodList, cmd.Node, cmd.isOnNode())
 }
 
@@ -59,7 +62,7 @@ func (cmd commands) commandHere(command string) string {
 // of pods, it puts a kubectl pipe in front that supplies such a list again. Without the list, ckpt fix might refuse a
 // repair that the current answer has promised.
 func (cmd commands) commandOnNode(command string) string {
-	if hasPodList(cmd.Node) {
+	if hasPodList(cmd.Node) && !cmd.mayLackAPIServer() {
 		const runsOnNode = true
 		return WithPodList(command, cmd.Node, runsOnNode)
 	}

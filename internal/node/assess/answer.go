@@ -84,7 +84,23 @@ func AnswerFor(s *Scenario) Answer {
 		a.Basis = an.basis()
 	}
 	a.Wording = an.wordAnswer(&a)
+	if a.Stops && ch.evidence().mayAllBeDeleted() {
+		a.doubtFailure(an.withSettings())
+	}
 	return a
+}
+
+// doubtFailure makes a bad answer unknown, because a script may delete the files that stop the kubelet. The actions stay: they
+// are needed if the script leaves the files alone, and do no harm if it deletes them. with names the --set changes.
+func (a *Answer) doubtFailure(with string) {
+	why := a.Gap.Err.Error()
+	a.Outcome, a.Stops, a.Start.Undecided = Unknown, false, why
+	a.FirstLine = fixedFirstLine(" may not start" + with + ": " + a.Reason + ".")
+	a.Causes = append(a.Causes, why)
+	a.Notes = slices.DeleteFunc(a.Notes, func(note string) bool { return note == uncheckedNote(a.Gap) })
+	if a.scenario.Node.Running.HasRunningPods() || hasAssignments(a.scenario.Node) {
+		a.Notes = append(a.Notes, a.Gap.Next)
+	}
 }
 
 // isStoppedByOtherProblem reports whether the answer is about a file that harms pods, on a node whose kubelet does not start

@@ -177,7 +177,11 @@ func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 		return
 	}
 	hasOwnNextStep := a.Gap.Next != ""
-	if !hasOwnNextStep && an.evidence().specsMaySettle() {
+	switch {
+	case hasOwnNextStep || !an.evidence().specsMaySettle():
+	case an.mayLackAPIServer():
+		w.Notes = append(w.Notes, "if the cluster has another API server, the list of pods narrows this down: "+an.command.questionWithPodList())
+	default:
 		w.Notes = slices.Insert(w.Notes, 0, "kubectl needs the API server. If that is down, give --pods a list of the pods that you saved earlier")
 		// The command with the list of pods (WithSpecs) replaces any general advice on how to get evidence (Next).
 		w.Next, w.WithSpecs = "", an.command.questionWithPodList()

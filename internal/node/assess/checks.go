@@ -76,6 +76,7 @@ func (ch checker) checks() []checkRow {
 		{check: ignoredPodLevelCheck{base}, findings: rows{finding.PodLevelIgnored}},
 		{check: uncountedPodMemoryCheck{base}},
 		{check: readmissionCheck{base}, findings: readmissionFindings},
+		{check: routineRiskCheck{base}},
 		{check: memoryUseCheck{base}, findings: rows{finding.MemoryInUse}},
 		{check: missingManifestsCheck{base}, findings: rows{finding.ManifestsMissing}},
 		{check: lostAllocationsCheck{base}},

@@ -26,7 +26,7 @@ func (ch checker) evidence() evidence { return evidence{ch} }
 // gap returns what ckpt could not find out about the node, if that makes the outcome unknown or may hide more problems.
 // Otherwise it returns nil. Of several gaps, it returns the most basic one.
 func (e evidence) gap() *gap.Gap {
-	if g := cmp.Or(e.crashGap(), e.missingEvidence(), e.reservedCgroupGap()); g != nil {
+	if g := cmp.Or(e.crashGap(), e.refusalGap(), e.missingEvidence(), e.reservedCgroupGap()); g != nil {
 		return g
 	}
 	// If pods are known to lose their assignments, further doubts about those pods add nothing.
@@ -104,6 +104,23 @@ func (e evidence) missingPodEvidence() *gap.Gap {
 			Next: putBackText("the files") + "; otherwise " + e.adviceWithoutBackup()}
 	}
 	return podListGap
+}
+
+// refusalGap returns a gap if the kubelet refuses a state file, but a script may delete that file first.
+func (e evidence) refusalGap() *gap.Gap {
+	for _, p := range decisiveProblems(e.problems()) {
+		if d := possibleDeletionOf(e.Node, p); d != nil {
+			why := fmt.Errorf("the kubelet would refuse %s, but %s may delete the file first", d.Name, deletedBy(*d))
+			return &gap.Gap{Part: gap.StateFile, Path: d.Name, Err: why, Next: reviewDeletion(*d)}
+		}
+	}
+	return nil
+}
+
+// mayAllBeDeleted reports whether each problem is a refused state file that a script may delete first.
+func (e evidence) mayAllBeDeleted() bool {
+	isCertain := func(p problem.Problem) bool { return possibleDeletionOf(e.Node, p) == nil }
+	return !slices.ContainsFunc(decisiveProblems(e.problems()), isCertain)
 }
 
 // possibleDeletionGap returns a gap if a script may delete a file in which pods have entries.

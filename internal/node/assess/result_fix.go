@@ -51,7 +51,7 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 		return nil, err
 	}
 	if !o.AllowLoss {
-		mayProtectRunningPods := before.Outcome == Bad && !snap.Running.Idle()
+		mayProtectRunningPods := before.needsRepair() && !snap.Running.Idle()
 		dropHarmlessToo := o.Boot || !mayProtectRunningPods
 		if err := plan.DropOptionalChanges(dropHarmlessToo); err != nil {
 			return nil, err
@@ -60,12 +60,15 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 	return Review(before, &plan)
 }
 
+// needsRepair reports whether the answer is bad, or would be if a start script left the state files alone.
+func (r *Result) needsRepair() bool { return r.Outcome == Bad || len(r.Main.Problems) > 0 }
+
 // fullPlan returns the changes for the assessed node, including the optional ones. See [PlanFix] for when they only
 // undo damage.
 func fullPlan(ctx context.Context, before *Result, o FixOptions) (remedy.Plan, error) {
 	ch := before.mainChecker()
 	lacksEvidence := before.AnyRelease || ch.blockingGap() != nil
-	wantsAdaptation := before.Outcome == Bad || o.Boot || o.AllowLoss
+	wantsAdaptation := before.needsRepair() || o.Boot || o.AllowLoss
 	if lacksEvidence || !wantsAdaptation {
 		return remedy.FindRestores(ctx, ch.startInput())
 	}
@@ -189,7 +192,7 @@ func (r *Result) DoubtsOnlyPendingPods() bool {
 // Undecided returns an error that names the missing evidence if the start cannot be simulated, so that no fix can
 // be planned; otherwise nil.
 func (f *Fix) Undecided() error {
-	if f.Before.Outcome != Unknown || f.Before.Main.Start.Undecided == "" {
+	if f.Before.Outcome != Unknown || f.Before.needsRepair() || f.Before.Main.Start.Undecided == "" {
 		return nil
 	}
 	subject := strings.TrimSpace("kubelet " + f.Before.Snapshot.Kubelet.Minor()) // the release may be unknown

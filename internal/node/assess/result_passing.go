@@ -1,8 +1,12 @@
 package assess
 
 import (
+	"slices"
+	"time"
+
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -23,15 +27,48 @@ func (r *Result) PassingObjections() (pods []string) {
 		}
 	}
 	admitted := a.scenario.simulateAdmission()
-	for _, loss := range admitted.Losses {
-		if a.scenario.isBrieflyStopped(loss.Pod, loss.Rejection) {
+	losses := admitted.Losses
+	if r.Options.Strict { // warnings count too
+		losses = slices.Concat(losses, a.scenario.routineRisks())
+	}
+	for _, loss := range losses {
+		if loss.Rejection.NeedsLatePlugin() && a.scenario.isBrieflyStopped(loss.Pod, loss.Rejection.Container) {
 			pods = append(pods, loss.Pod)
 		}
 	}
 	for _, doubt := range admitted.Unknown {
-		if a.scenario.isBrieflyStopped(doubt.Pod, doubt.Rejection) {
+		if pod := a.scenario.pods().Pod(doubt.Pod); pod != nil && pod.MayAwaitInit() && a.scenario.isJustStarting(pod) {
 			pods = append(pods, doubt.Pod)
 		}
 	}
 	return pods
+}
+
+// isBrieflyStopped reports whether a container that does not run may be about to start, or its pod about to go.
+func (s *Scenario) isBrieflyStopped(uid, container string) bool {
+	pod := s.pods().Pod(uid)
+	c := pod.Container(container)
+	if c == nil || c.Starts > 1 { // a container that has been restarted is probably crashing
+		return false
+	}
+	// The containers of a deleted pod end one after another. An init container ends long before its pod does.
+	mayBeEnding := c.State != inventory.NotStarted && (c.Role != inventory.Init || !pod.HasRunningContainer())
+	return mayBeEnding || s.isJustStarting(pod)
+}
+
+// isJustStarting reports whether the kubelet has made progress with a pod in the last few seconds.
+func (s *Scenario) isJustStarting(pod *inventory.Pod) bool {
+	if s.Node.Running == nil {
+		return false
+	}
+	var progress time.Time
+	for _, c := range pod.Containers {
+		if c.Observed.Created.After(progress) {
+			progress = c.Observed.Created
+		}
+	}
+	if progress.IsZero() {
+		progress = s.Node.Running.Prepared[pod.UID]
+	}
+	return s.Node.Running.IsJustStarting(progress)
 }

@@ -68,10 +68,10 @@ func (r *Result) mergeProblems() (all []*occurrence) {
 // starts of the input in, one for each answer.
 func (r *Result) buildReport(in startup.Input, starts []startup.Result) {
 	r.Report = Report{Findings: []kubelet.Finding{}, Advice: []Advice{}}
-	// A problem that stops the kubelet is normally an error. It is only a warning if the node's release is unknown, and
-	// may be one that starts.
+	// A problem that stops the kubelet is normally an error. It is only a warning if the kubelet may start all the same,
+	// as when the node's release is unknown.
 	severityOfStop := kubelet.SeverityError
-	if r.AnyRelease && !r.Main.Stops {
+	if (r.AnyRelease || r.Outcome == Unknown) && !r.Main.Stops {
 		severityOfStop = kubelet.SeverityWarning
 	}
 	for _, merged := range r.mergeProblems() {

@@ -66,6 +66,14 @@ func Risks(r *Result) (all []Risk) {
 	return all
 }
 
+// RoutineRiskTexts returns a warning for the pods without a running app container that the start of the kubelet of r may reject.
+func RoutineRiskTexts(r *Result) (texts []string) {
+	for _, p := range (routineRiskCheck{baseCheck{r.mainChecker()}}).find() {
+		texts = append(texts, p.Finding.Message)
+	}
+	return texts
+}
+
 func doubtOf(g *gap.Gap, kind RiskKind) Risk {
 	risk := Risk{Kind: kind, Doubt: true, Text: possibleImpact(g)}
 	if kind == MissingEvidence {

@@ -44,6 +44,7 @@ type scenarioCache struct {
 	startProblems, problems *[]problem.Problem
 	respellings             *[]respelling
 	admission               *admission.Outcome
+	routineRisks            []admission.Loss // set together with admission
 	pods                    *inventory.Inventory
 	afterPlan               *Scenario
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // simulateAdmission returns what happens when the started kubelet admits the running pods again. The outcome is empty
-// if it does not start, or if only one manager is simulated. The result is cached.
+// if it does not start, or if only one manager is simulated. It leaves out the routine risks. The result is cached.
 func (s *Scenario) simulateAdmission() *admission.Outcome {
 	if s.cache.admission != nil {
 		return s.cache.admission
@@ -22,33 +22,10 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 			out.Unknown = append(out.Unknown, admission.UnknownOutcome{Why: why, OfRequests: true})
 		}
 		out.Unknown = append(out.Unknown, admission.DoubtsAfterBoot(&in, &out)...)
-		out.Losses = filter(out.Losses, func(l admission.Loss) bool { return !s.isPassingRisk(l.Pod, l.Rejection) })
-		out.Unknown = filter(out.Unknown, func(u admission.UnknownOutcome) bool { return !s.isPassingRisk(u.Pod, u.Rejection) })
+		s.cache.routineRisks = s.takeRoutineRisks(&out)
 	}
 	s.cache.admission = &out
 	return &out
-}
-
-// isPassingRisk reports whether a rejection needs a late device plugin, and a restart just as the running kubelet takes on
-// or removes the pod. A kubelet creates a pod's cgroup right after admission, unless it has to wait for the network.
-func (s *Scenario) isPassingRisk(uid string, rejection *admission.Rejection) bool {
-	pod, observed := s.pods().Pod(uid), s.Node.Running
-	if pod == nil || !rejection.NeedsLatePlugin() || !observed.HasRunningPods() || !observed.KubeletRuns {
-		return false
-	}
-	isTerminating := pod.Spec != nil && pod.Spec.Terminating
-	return isTerminating || (pod.AwaitsStart && !observed.NoNetwork)
-}
-
-// isBrieflyStopped reports whether a pod is rejected only because a container with devices is not running, and that may soon
-// change. A container that has been restarted is probably crashing, so waiting for it would not help.
-func (s *Scenario) isBrieflyStopped(uid string, rejection *admission.Rejection) bool {
-	pod := s.pods().Pod(uid)
-	if pod == nil || !rejection.NeedsLatePlugin() {
-		return false
-	}
-	c := pod.Container(rejection.Container)
-	return c != nil && c.Starts <= 1
 }
 
 // doubtAboutRequests returns the reason why the simulated kubelet k may reject pods for resource requests that ckpt

@@ -2,27 +2,23 @@ package assess
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // withoutDeletedFiles returns the node as its kubelet will find it. Some nodes delete state files before each start,
-// and those files are moved from Files to Discarded. If it is unknown whether a script deletes a file that the kubelet
-// would refuse, the file is left out and a gap says so.
+// and those files are moved from Files to Discarded. A file that a script only may delete stays.
 func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 	if len(snap.Deleted) == 0 {
 		return snap
 	}
 	atStart := *snap
 	atStart.Files = maps.Clone(snap.Files)
-	atStart.Gaps = slices.Clone(snap.Gaps)
 	atStart.Discarded = startup.Files{}
 	maps.Copy(atStart.Discarded, snap.Discarded)
 	for _, deletion := range deletionsByFile(snap) {
@@ -32,9 +28,6 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 		}
 		if willDelete(snap, deletion) {
 			atStart.Discarded[file] = copyOfFile(snap.Files, file)
-			delete(atStart.Files, file)
-		} else if g := uncertainDeletionGap(snap, deletion); g != nil {
-			atStart.Gaps = append(atStart.Gaps, *g)
 			delete(atStart.Files, file)
 		}
 	}
@@ -64,18 +57,13 @@ func willDelete(snap *node.Snapshot, d node.Deletion) bool {
 	return false
 }
 
-// uncertainDeletionGap returns a gap if a script may delete an intact state file that the kubelet would refuse, and
-// otherwise nil. Such scripts exist to delete a file that no longer fits, so the refusal may never happen.
-func uncertainDeletionGap(snap *node.Snapshot, d node.Deletion) *gap.Gap {
-	if d.When != node.Maybe || snap.IsBroken(d.Name) {
+// possibleDeletionOf returns the script that may delete the intact state file for which the kubelet fails with the problem p, or
+// nil. Such scripts exist to delete a file that no longer fits, so the failure may never happen.
+func possibleDeletionOf(snap *node.Snapshot, p problem.Problem) *node.Deletion {
+	if !p.Stops || snap.IsBroken(p.File) {
 		return nil
 	}
-	code := refusalCode(snap, d.Name)
-	if code == "" {
-		return nil
-	}
-	why := fmt.Errorf("the kubelet would refuse %s (%s), but %s may delete the file first", d.Name, code, deletedBy(d))
-	return &gap.Gap{Part: gap.StateFile, Path: d.Name, Err: why, Next: reviewDeletion(d)}
+	return findFirst(deletionsByFile(snap), func(d node.Deletion) bool { return d.Name == p.File && d.When == node.Maybe })
 }
 
 // deletionsByFile returns the commands and programs that delete state files before the kubelet starts, with one entry

@@ -23,7 +23,14 @@ func (out *solution) adviseFix(t *trial) []Action {
 		fix = fix.allowingLoss()
 	}
 	fix.Pods = t.prepared.evict.podsOf(distinctPods(losers))
-	if fix.AllowLoss && t.isPodListWorthAsking() {
+	switch {
+	case !fix.AllowLoss || !t.isPodListWorthAsking():
+	case t.prepared.mayLackAPIServer():
+		withList := fix.withPodList(t.prepared.Node)
+		note := introduced("if the cluster has another API server, the list of pods may avoid this impact; to try that first", withList)
+		out.notes = append(out.notes, note)
+		out.notesOnActions = append(out.notesOnActions, note)
+	default:
 		return out.suggestPodListFirst(fix, t.prepared.Node)
 	}
 	return []Action{fix}

@@ -100,7 +100,7 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 	withoutFix := slices.DeleteFunc(t.actions(), Action.isFix)
 	out.actions = slices.Concat(asUsersChanges(unchangedNode.edit.settingActions(withoutFix)), withoutFix, fix)
 	// ckpt fix checks the node again by itself. Without it, a separate step has to do that with the list of pods.
-	if fix == nil && len(withoutFix) > 0 && t.isPodListWorthAsking() {
+	if fix == nil && len(withoutFix) > 0 && t.isPodListWorthAsking() && !unchangedNode.mayLackAPIServer() {
 		out.actions = append(out.actions, unchangedNode.command.askAgainWithPodList())
 	}
 	if t.isVerifiable() {

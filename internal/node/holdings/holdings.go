@@ -77,6 +77,10 @@ type Observed struct {
 	Room              running.Room
 	// MissingDevices are device files that an assignment names and the node lacks, sorted.
 	MissingDevices []string
+	// RegularContainers are the app containers and sidecars of a pod, as the kubelet names them. Prepared is when the kubelet
+	// last added to a pod's directory. Both are by UID, and only for some of the pods with devices.
+	RegularContainers map[string][]string
+	Prepared          map[string]time.Time
 	// NoNetwork is set if new pods have to wait for the network.
 	NoNetwork bool
 	// KubeletRuns is set if a kubelet is running. Its state in memory can be newer than the files.

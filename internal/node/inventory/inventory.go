@@ -188,6 +188,8 @@ type Container struct {
 	// Observed is what the runtime shows of the container. Its Name is empty if the runtime does not know the
 	// container.
 	Observed running.Container
+
+	isRegular bool // although the pod has no spec, the container is known to be an app container or a sidecar
 }
 
 // Assignment is what the CPU, memory and device managers have given to a container.

@@ -25,8 +25,18 @@ func (src *Sources) markInitContainers(p *Pod) {
 		largerFirst := cmp.Compare(b.Assigned.CPUs.Size(), a.Assigned.CPUs.Size())
 		return cmp.Or(startedFirst, largerFirst)
 	})
+	var regular []string
+	if src.Observed != nil {
+		regular = src.Observed.RegularContainers[p.UID]
+	}
 	for _, c := range order {
-		if src.looksLikeInit(p, c) {
+		_, isAllocated := p.Allocated.ContainerResources[c.Name]
+		c.isRegular = slices.Contains(regular, c.Name) || (isAllocated && src.InitUnlisted)
+		isInit := !c.isRegular
+		if regular == nil { // the kubelet has not said which containers it has
+			isInit = src.looksLikeInit(p, c)
+		}
+		if isInit {
 			c.Role = Init
 		}
 	}
@@ -34,7 +44,8 @@ func (src *Sources) markInitContainers(p *Pod) {
 
 // looksLikeInit reports whether a container of a pod without a spec shows a sign of being an init container. In any state, it is
 // a sign that a later container reuses its CPUs or devices. The other signs depend on its state:
-//   - Running: the pod's entry in allocated_pods_state omits it, and another container is stopped.
+//   - Running: the pod's entry in allocated_pods_state omits it, and another container is stopped. Or the pod's other
+//     container has to wait for it.
 //   - Not started: that entry omits it.
 //   - Unknown: that entry omits it, or its memory was released.
 //   - Any other state: that entry omits it, its memory was released, it has completed, or it is [NotRunning] while another
@@ -52,7 +63,8 @@ func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	isOmitted := p.IsAllocated() && !isListed && isNotEphemeral
 	switch c.State {
 	case Running: // while an init container runs, the app containers of its pod do not
-		return isOmitted && p.hasContainer(func(other Container) bool { return other.State.IsStopped() })
+		anotherIsStopped := p.hasContainer(func(other Container) bool { return other.State.IsStopped() })
+		return (isOmitted && anotherIsStopped) || (!c.isRegular && p.MustRunInTurn())
 	case NotStarted:
 		return isOmitted
 	case StateUnknown:
@@ -65,6 +77,52 @@ func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 		hasEnded := c.State == Completed || stoppedWhileOthersRun
 		return isOmitted || p.hasReleasedMemoryOf(c) || (hasEnded && !p.passedOverDevicesOf(c))
 	}
+}
+
+// MustRunInTurn reports whether a pod has exactly two containers that have not completed, and these cannot run together.
+// At least one of the two must be unstarted. If the other is running, it is therefore an init container.
+//
+// The evidence is the CPU weight of the pod's cgroup, which shows the most CPU that the containers request at one time.
+// For example, two containers that request 2 CPUs each cannot run together in a pod whose weight stands for 2 CPUs.
+func (p *Pod) MustRunInTurn() bool {
+	remaining := slices.DeleteFunc(slices.Clone(p.Containers), func(c Container) bool { return c.State == Completed })
+	if len(remaining) != 2 || !slices.ContainsFunc(remaining, Container.IsUnstarted) {
+		return false
+	}
+	first, second := remaining[0].Resources, remaining[1].Resources
+	weightKnown := p.Observed != nil && p.Observed.MaxMilliCPU > 0
+	if first == nil || second == nil || !weightKnown {
+		return false
+	}
+	together, inRange := first.Requests["cpu"].Add(second.Requests["cpu"]).MilliValue()
+	return inRange && together > p.Observed.MaxMilliCPU
+}
+
+// IsUnstarted reports whether a container has not started, or does not run for an unknown reason.
+func (c Container) IsUnstarted() bool { return c.State == NotStarted || c.State == NotRunning }
+
+// RunsNoApp reports whether it is known that no app container of the pod runs. An init container or a sidecar may run.
+func (p *Pod) RunsNoApp() bool {
+	isObserved := p.Observed != nil && p.Observed.Unknown == ""
+	areContainersKnown := isObserved || p.Spec != nil
+	return areContainersKnown && len(p.possibleApps()) == 0
+}
+
+// MayAwaitInit reports whether it is unknown if the pod's only running container is an init container, for which the others
+// wait. It may also be an app container, beside one that cannot get its image.
+func (p *Pod) MayAwaitInit() bool {
+	apps := p.possibleApps()
+	if len(apps) != 1 || apps[0].State != Running || apps[0].Role != RoleUnknown || apps[0].isRegular {
+		return false
+	}
+	return p.hasContainer(func(c Container) bool { return c.State == NotStarted })
+}
+
+// possibleApps returns the containers that may be running, and may be app containers.
+func (p *Pod) possibleApps() []Container {
+	return slices.DeleteFunc(slices.Clone(p.Containers), func(c Container) bool {
+		return c.State.IsStopped() || c.Role == Init || c.Role == Sidecar
+	})
 }
 
 // passedOverDevicesOf reports whether another container of the pod has devices of the same resource as c, but shares

@@ -1,8 +1,6 @@
 package remedy
 
 import (
-	"slices"
-
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
@@ -48,7 +46,7 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 // dropUnsigned proposes an empty file in place of one without a checksum, if no container needs its entries. People remove
 // the checksum when they edit a file. A salvage would keep that edit, and would not ask, because it harms no running pod.
 func (p *planner) dropUnsigned(file string) *Step {
-	if !format.LacksChecksum(p.input.Verdict(file).Checksums) || slices.Contains(mattersWhenIdle, file) {
+	if !format.LacksChecksum(p.input.Verdict(file).Checksums) || recordsResizes(file) || file == startup.DRAManagerState {
 		return nil
 	}
 	step := p.replaceWithEmpty(file)

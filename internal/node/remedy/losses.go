@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -25,6 +26,11 @@ func (p *planner) computeLosses(c *Change) {
 	changesContent := slices.ContainsFunc(c.Steps, func(s Step) bool { return !s.keepsContent() })
 	// The steps' estimate stays if no pod runs (c.Idle), for any other file, and if the file is only restored or converted.
 	if c.Idle || !isCPUOrMemory || !changesContent {
+		return
+	}
+	if c.Lossy() && p.assignsNothing(c) {
+		c.Loses, c.Unread = []startup.Holder{}, false
+		c.Steps[len(c.Steps)-1].Basis = "the manager's policy assigns nothing to pods"
 		return
 	}
 	inferred := p.input.InferAssignments()
@@ -48,6 +54,29 @@ func (p *planner) computeLosses(c *Change) {
 	if makesRoom := Frees(c); mayDropEntries && !makesRoom {
 		c.amendBasis(p.omittedPodsWithoutCgroup(oldVerdict.Content, newContent))
 	}
+}
+
+// assignsNothing reports whether the CPU or memory file of the change c has no assignments to lose. That is so if the manager's
+// policy is not static, and neither the old file nor a running container shows that it was static before.
+func (p *planner) assignsNothing(c *Change) bool {
+	readable, _ := p.encodeReadablePart(c.File, c.Old)
+	oldPolicy := p.verdictOf(c.File, readable).Policy
+	isStatic := p.input.Settings().StaticCPU() || oldPolicy == config.CPUPolicyStatic
+	isPinned := func(a holdings.Assignment) bool { return a.Runs && !a.CPUs.IsEmpty() }
+	if c.File == startup.MemoryManagerState {
+		isStatic = p.input.Settings().StaticMemory() || oldPolicy == config.MemoryPolicyStatic
+		isPinned = func(a holdings.Assignment) bool { return a.Runs && a.Memory != nil }
+	}
+	if isStatic {
+		return false
+	}
+	if inferred := p.input.InferAssignments(); inferred != nil {
+		return !slices.ContainsFunc(inferred.Assignments, isPinned)
+	}
+	// The containers cannot be seen, so the configuration has to be beyond doubt. A misspelt field turns a policy off.
+	start, err := p.simulateWith(p.input.Files)
+	warnsOfConfig := func(step startup.Step) bool { return step.Warning != "" && step.Stage == startup.StageConfig }
+	return err == nil && !slices.ContainsFunc(start.Steps, warnsOfConfig)
 }
 
 // addWaitingLosers adds the pods that the change c leaves without an entry for a container that does not run. It adds

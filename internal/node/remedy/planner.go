@@ -37,9 +37,8 @@ func (p *planner) planChanges() map[string]*Change {
 // planner's copy. The returned change has no steps if none helps.
 func (p *planner) planChange(file string) *Change {
 	change := &Change{File: file, Old: p.input.Files[file], Loses: []startup.Holder{}}
-	// Idle means that a loss in this file affects no pod, because none runs. That does not hold for the files that record
-	// granted resizes or prepared claims, which mattersWhenIdle lists.
-	change.Idle = p.input.Running.Idle() && !slices.Contains(mattersWhenIdle, file)
+	// Idle means that a loss in this file affects no pod, because none runs. But a claim stays prepared without its pod.
+	change.Idle = p.input.Running.Idle() && file != startup.DRAManagerState
 	p.noteReadablePartAsRestored(file)
 	p.tryWhileFaulty(change, p.restore, p.convert)
 	if p.mayAdapt {
@@ -94,6 +93,9 @@ func (p *planner) acceptStep(change *Change, step *Step) {
 	step.What = step.describe(file, p.input.Releases)
 	if change.Idle && (step.lossUnknown || len(step.losers) > 0) {
 		step.Basis = "no pod runs at the moment, so none is affected"
+		if recordsResizes(file) {
+			step.Basis = "no pod runs at the moment; when pods return, the kubelet may reject one that has a pending resize"
+		}
 	}
 	change.New = step.newBytes
 	change.Steps = append(change.Steps, *step)

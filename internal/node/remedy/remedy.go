@@ -258,9 +258,10 @@ func problemSteps(start startup.Result) (problems []startup.Step) {
 	return problems
 }
 
-// mattersWhenIdle are the files that record more than running containers: resizes that are
-// granted, and claims that drivers have prepared.
-var mattersWhenIdle = []string{startup.PodStatusManager, startup.AllocatedPods, startup.DRAManagerState}
+// recordsResizes reports whether a state file records which resizes the kubelet has granted.
+func recordsResizes(file string) bool {
+	return file == startup.PodStatusManager || file == startup.AllocatedPods
+}
 
 // planner works out a Plan. It has a copy of the node's input, to whose files it applies each step that it accepts.
 type planner struct {

@@ -23,6 +23,9 @@ func (p *planner) salvage(file string) *Step {
 	if lacksOnlyEndOfChecksum { // nothing is lost
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}
 	}
+	if recordsResizes(file) && p.input.Running.Idle() {
+		return nil // the pods' specs are a safer source than values that no checksum confirms
+	}
 	var users *dependents
 	if p.input.Content(file) == nil { // a file that decodes may have been edited, which always needs consent
 		users = p.dependentsOf(file)
