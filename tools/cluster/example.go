@@ -18,7 +18,7 @@ func (c *cluster) recordExample(archive string) error {
 		return err
 	}
 	hardware := machine.Machine{NUMA: 2, Cores: 4, Threads: 2, MemoryKiB: []int{16 << 20, 16 << 20}}
-	config := object{"reservedSystemCPUs": "0-1", "topologyManagerPolicy": "single-numa-node"}
+	config := object{"reservedSystemCPUs": "0,8", "topologyManagerPolicy": "single-numa-node"}
 	if err := c.addMadeUpNode(1, c.binaries[0], hardware, config); err != nil {
 		return err
 	}

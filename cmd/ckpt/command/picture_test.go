@@ -8,11 +8,10 @@ import (
 	"testing"
 )
 
-// TestPictureOfMap draws docs/map.svg, which shows the example node after its repair.
+// TestPictureOfMap draws docs/map.svg, which shows the healthy example node.
 func TestPictureOfMap(t *testing.T) {
-	dir := repairedExample(t)
-	_, out, _ := run(100, nil, "explain", "--root", dir)
-	golden(t, "../../../docs/map.svg", drawing(t, strings.Split("$ ckpt explain /tmp/node\n"+strings.TrimSpace(out), "\n")))
+	_, out, _ := run(100, nil, "explain", examplesDir+"healthy-node.tar.gz")
+	golden(t, "../../../docs/map.svg", drawing(t, strings.Split("$ ckpt explain examples/healthy-node.tar.gz\n"+strings.TrimSpace(out), "\n")))
 }
 
 // styledText matches an ANSI style and the text that has it.
