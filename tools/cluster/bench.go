@@ -104,9 +104,13 @@ func (b *bench) setUp(t trialPlan) error {
 	}
 	isUnconnected := func(w workload) bool { return w.shape == noNetwork }
 	isCritical := func(w workload) bool { return w.shape == critical }
-	comesLater := func(w workload) bool { return isUnconnected(w) || isCritical(w) }
-	b.visitors, err = b.deploy(b.node, slices.DeleteFunc(slices.Clone(t.visitors), comesLater))
+	early, err := b.deploy(b.node, slices.DeleteFunc(slices.Clone(t.visitors), func(w workload) bool { return w.shape != departed }))
 	if err != nil {
+		return err
+	}
+	comesAlone := func(w workload) bool { return w.shape == departed || isUnconnected(w) || isCritical(w) }
+	b.visitors, err = b.deploy(b.node, slices.DeleteFunc(slices.Clone(t.visitors), comesAlone))
+	if err := errors.Join(err, b.undeploy(b.node, early...)); err != nil {
 		return err
 	}
 	for _, w := range b.visitors {

@@ -118,15 +118,14 @@ func (c *cluster) compareTimes() error {
 	return nil
 }
 
-// expectWarningsOnlyOf is like ckpt verify --strict, but allows the warnings that name one of some pods.
+// expectWarningsOnlyOf requires that ckpt verify exits 0, and that --strict objects to nothing but some pods.
 func (c *cluster) expectWarningsOnlyOf(pods []pod) error {
-	var said answer
-	exit, err := c.ckptOn(busyNode).run(&said, "verify")
-	if err != nil {
+	if _, err := c.output(busyNode, "ckpt", "verify"); err != nil {
 		return err
 	}
-	if exit != 0 {
-		return fmt.Errorf("exit code %d: %s", exit, said.sentence())
+	var said answer
+	if _, err := c.ckptOn(busyNode).run(&said, "verify", "--strict"); err != nil {
+		return err
 	}
 	for _, f := range said.Findings {
 		if f.Severity != "info" && !slices.ContainsFunc(pods, f.warnsOf) {

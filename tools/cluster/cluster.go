@@ -260,7 +260,7 @@ func (c *cluster) configure(node string, fields object) error {
 	if err != nil {
 		return err
 	}
-	return machine.Put(c.path(node, "var/lib/kubelet/config.d/trial.conf"), string(text))
+	return machine.Put(c.path(node, "var/lib/kubelet/config.d/node.conf"), string(text))
 }
 
 // addMadeUpNode starts a node with made-up hardware, and a namespace for its pods.

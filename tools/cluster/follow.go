@@ -44,7 +44,7 @@ func (a action) needsPerson() bool {
 	case "online-cpus": // they are made up
 		return true
 	}
-	return a.Run == ""
+	return a.Run == "" && !a.isWait()
 }
 
 func (a action) isCordon() bool { return strings.HasPrefix(a.Run, "kubectl cordon ") }

@@ -12,6 +12,16 @@ import (
 // isCheck reports whether the instruction runs ckpt verify.
 func (a action) isCheck() bool { return a.Kind == "manual" && strings.Contains(a.Run, "ckpt verify") }
 
+// isLaterCheck reports whether the instruction asks for new advice, once the kubelet runs and the plugins have registered.
+func (a action) isLaterCheck() bool {
+	return a.isCheck() && strings.Contains(a.Text, "follow the new advice")
+}
+
+// isWait reports whether the instruction only says to wait for the earlier steps.
+func (a action) isWait() bool {
+	return a.Kind == "manual" && a.Run == "" && strings.HasPrefix(a.Text, "wait until")
+}
+
 // needsGoodAnswer reports whether the instruction is a start that the last ckpt command has to allow.
 func (a action) needsGoodAnswer() bool { return strings.HasPrefix(a.Text, "if the answer is good") }
 
@@ -28,6 +38,16 @@ func (op *operator) check(step action) error {
 		return fmt.Errorf("%w: %w", errStepFailed, err)
 	}
 	op.last = objection{Exit: exit, Text: said.sentence()}
+	return nil
+}
+
+// checkLater takes a later check, and records the pods that the new advice recreates.
+func (op *operator) checkLater(step action) error {
+	var said answer
+	if _, err := op.shell(step.Run).run(&said); err != nil {
+		return fmt.Errorf("%w: %w", errStepFailed, err)
+	}
+	op.record.NamedLater, _ = said.costs()
 	return nil
 }
 

@@ -75,3 +75,15 @@ func TestARunHasSlowKubeletsAndValidButWrongFiles(t *testing.T) {
 		t.Errorf("the device file is %v, want it outdated and forgotten too", deviceDamage)
 	}
 }
+
+func TestALaterCheckMustNameThePods(t *testing.T) {
+	said := answers{advised: answerOf(t, 1, `{"answers":[{"actions":[{"kind":"manual","run":"kubectl cordon node"},
+		{"kind":"manual","run":"sudo ckpt verify","text":"check again and follow the new advice"},
+		{"kind":"manual","text":"wait until every pod has ended"}]}]}`)}
+	for named, want := range map[string]class{"a": lossy, "b": harmfulFix} {
+		r := recording{Steps: said.advised.steps(), Outcome: started(podMoved, "a"), NamedLater: []threat{{Pod: named}}}
+		if got, _ := r.verdicts(said); got.class != want {
+			t.Errorf("%s is named: got %v, want %s", named, got, want)
+		}
+	}
+}

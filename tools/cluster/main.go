@@ -7,7 +7,7 @@
 //	go run -C tools ./cluster sidecar              trials whose name contains "sidecar"
 //	go run -C tools ./cluster -random 50 -seed 7   nodes made at random
 //	go run -C tools ./cluster busy 1000            checks of a healthy node while pods come and go
-//	go run -C tools ./cluster example FILE         records examples/healthy-node.tar.gz
+//	go run -C tools ./cluster example FILE         a recording like examples/healthy-node.tar.gz
 //	go run -C tools ./cluster claims 500           faults of DRA claims, and checks while claims come and go
 //
 // # The judge

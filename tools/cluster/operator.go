@@ -213,6 +213,9 @@ func (op *operator) do(step action) error {
 	case "restart-pods", "resume-pods", "uncordon":
 		return nil // see finish
 	}
+	if step.isLaterCheck() || step.isWait() {
+		return nil // see finish
+	}
 	if step.isCheck() {
 		return op.check(step)
 	}
@@ -251,13 +254,15 @@ func (op *operator) runKubectl(step action) error {
 func (op *operator) finish() error {
 	for _, step := range op.record.Steps {
 		var err error
-		switch step.Kind {
-		case "restart-pods":
+		switch {
+		case step.Kind == "restart-pods":
 			err = op.restartPods(step)
-		case "resume-pods":
+		case step.Kind == "resume-pods":
 			err = op.resumePods(step)
-		case "uncordon":
+		case step.Kind == "uncordon":
 			err = op.runKubectl(step)
+		case step.isLaterCheck():
+			err = op.checkLater(step)
 		}
 		if err != nil {
 			return op.noteFailure(step, err)

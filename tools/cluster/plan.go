@@ -139,7 +139,11 @@ func (n *nodePlan) randomVisitors(d dice, t trialPlan, free int) (visitors []wor
 	if t.Kind == policyTrial {
 		addIfFits(awkward)
 	}
-	if t.Kind == resealTrial || (t.Damage == outdated && n.pinning) || (t.Damage != "" && t.Edited) {
+	if t.Damage != "" && t.Edited {
+		addIfFits(departed)
+		addIfFits(pinned)
+	}
+	if t.Kind == resealTrial || (t.Damage == outdated && n.pinning) {
 		addIfFits(pinned)
 	}
 	if slices.Contains(t.Files, deviceFile) {
@@ -231,6 +235,7 @@ func (n *nodePlan) randomQuestion(d dice, release string, releases []string) que
 		case d.oneIn(2): // a mistake, after which the operator deletes the files in vain
 			q.Set, q.Edited = object{"reservedMemory": []any{}}, true
 			q.Files, q.Damage = []string{cpuFile, memoryFile}, deleted
+			q.Paused = false // the kubelet fails before it opens a socket
 		default:
 			q.Set, q.Edited = n.randomReservation(d), true
 		}

@@ -43,6 +43,8 @@ type recording struct {
 	Fix     []string `json:"fix,omitempty"`
 	Plan    []string `json:"plan,omitempty"`
 	Outcome outcome  `json:"outcome"`
+	// NamedLater are the pods that the advice of a check after the kubelet's start has named.
+	NamedLater []threat `json:"namedLater,omitempty"`
 	// Deleted are the healthy pods that a step deleted or restarted.
 	Deleted []string `json:"deleted,omitempty"`
 	// Destroyed are the running pods that a step deleted, although they do not come back or were replicas of one workload.

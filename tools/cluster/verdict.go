@@ -161,7 +161,7 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 	}
 	named, hasUnnamedCost := said.advised.costs()
 	o := r.outcomeBeyondWarnings(said.alone, said.advised, fix.after)
-	missed := o.unannounced(slices.Concat(announced, named, r.unavoidable()))
+	missed := o.unannounced(slices.Concat(announced, named, r.NamedLater, r.unavoidable()))
 	wrong := harmfulFix
 	if !fix.Written && r.Steps == nil {
 		wrong = falseAllClear
@@ -173,6 +173,8 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 		return verdict{badAdvice, "with --pods, the advice needs no --allow-loss"}
 	case missed != "" && fix.exit == 3:
 		return verdict{uncertain, "fix did not know the result: " + missed}
+	case missed != "" && r.Question.Plugin == pluginGone && slices.ContainsFunc(r.Steps, action.isLaterCheck):
+		return verdict{uncertain, "the steps wait for a plugin that does not return: " + missed}
 	case missed != "" && !hasUnnamedCost:
 		return verdict{wrong, missed}
 	case allowLoss, o.unannounced(nil) != "":

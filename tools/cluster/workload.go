@@ -58,6 +58,7 @@ const (
 	critical    shape = "critical"   // a DaemonSet for which the kubelet preempts other pods
 	pinned      shape = "pinned"     // it has exclusive CPUs under the static policy
 	withDevice  shape = "device"
+	departed    shape = "departed" // like pinned, but deleted once the others run, so that a new assignment would differ
 	// These pods have one container, which does not run.
 	deviceCrashes shape = "device-crashes"
 	deviceNoImage shape = "device-no-image"
@@ -195,7 +196,7 @@ func (n *nodePlan) randomWorkload(d dice, s shape, trial int) workload {
 		w.kind, spec["priorityClassName"] = "DaemonSet", criticalClass
 		containers = append(containers, object{"name": "app", "resources": object{"requests": object{"cpu": "250m", "memory": "64Mi"}}})
 		m.milliCPU += 250
-	case pinned:
+	case pinned, departed:
 		containers = append(containers, object{"name": "app", "resources": guaranteed(2)})
 		m.milliCPU += 2000
 	case withDevice:
@@ -206,7 +207,7 @@ func (n *nodePlan) randomWorkload(d dice, s shape, trial int) workload {
 	if s == deviceCrashes || s == deviceNoImage {
 		usingDevice(containers[0].(object))
 	}
-	alone := slices.Contains([]shape{allDone, terminating, noNetwork, awkward, critical, pinned, withDevice, deviceCrashes, deviceNoImage, pinnedCrashes}, s)
+	alone := slices.Contains([]shape{allDone, terminating, noNetwork, awkward, critical, pinned, departed, withDevice, deviceCrashes, deviceNoImage, pinnedCrashes}, s)
 	if containers == nil || s == halfDone || (!alone && d.oneIn(2)) {
 		containers = append(containers, m.container("app"))
 	}
