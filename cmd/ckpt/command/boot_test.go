@@ -52,8 +52,9 @@ func TestBoot(t *testing.T) {
 			now, _, _ = run(0, nil, "verify", "--root", dir)
 		}
 		left := false
+		devicesAreLost := strings.Contains(said, checkAgain) // no repair ends that alarm
 		switch {
-		case code != exitGood, now == exitBad: // pods with devices depend on their plugin
+		case code != exitGood, now == exitBad && !devicesAreLost: // pods with devices depend on their plugin
 			t.Errorf("%s: exit code %d, then %d\n%s%s", s.Title, code, now, said, errs)
 		case n.Others["sys/fs/cgroup/kubepods.slice/cgroup.events"] != "":
 			if changed {

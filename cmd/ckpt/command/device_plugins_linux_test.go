@@ -2,18 +2,17 @@ package command
 
 import (
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
-const (
-	gpuSocket  = "var/lib/kubelet/device-plugins/gpu.sock"
-	checkAgain = "once the device plugins have registered and the pods are running, check again"
-)
+const gpuSocket = "var/lib/kubelet/device-plugins/gpu.sock"
 
 var waysToLoseDeviceFile = map[string]func(*podNode){
 	"missing": func(n *podNode) { delete(n.Files, fakenode.DeviceFile) },
@@ -73,13 +72,17 @@ func TestReturningPodsHoldUpNoRepair(t *testing.T) {
 func TestRestoredDeviceFileProtectsReturningPods(t *testing.T) {
 	n := newBootedPodNode(t, podNeeds{extended: oneGPU})
 	intact := string(n.Files[fakenode.DeviceFile])
-	n.Files[fakenode.DeviceFile] = []byte(intact + "}")
 	flags := n.write(false)
+	file := flags[1] + "/var/lib/kubelet/" + fakenode.DeviceFile
+	setContent(t, file, intact+"}")
+	if err := os.Chtimes(file, time.Now(), time.Now()); err != nil { // later than the boot
+		t.Fatal(err)
+	}
 	if steps := advisedSteps(t, flags...); !slices.ContainsFunc(steps, func(step string) bool { return strings.Contains(step, "ckpt fix") }) {
 		t.Errorf("the steps are %q, want ckpt fix", steps)
 	}
 	_, said := runWithInput("", append([]string{"fix", "--boot"}, flags...)...)
-	if contentOf(t, flags[1]+"/var/lib/kubelet/"+fakenode.DeviceFile) != intact {
+	if contentOf(t, file) != intact {
 		t.Errorf("fix --boot has not restored the file:\n%s", said)
 	}
 }
@@ -92,7 +95,7 @@ func TestDeviceFileLostAtBootWithoutASignOfAPlugin(t *testing.T) {
 		delete(n.Others, gpuSocket)
 		n.Others["var/lib/kubelet/device-plugins/"+visibleSocket] = ""
 		flags := n.write(false)
-		wantVerify(t, flags[1], wantCode, "this may affect prod/db")
+		wantVerify(t, flags[1], wantCode, "This may affect prod/db")
 		wantVerify(t, flags[1], wantCode, checkAgain)
 	}
 }

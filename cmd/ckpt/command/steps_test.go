@@ -48,9 +48,11 @@ func isCheck(a assess.Action) bool {
 	return a.Kind == assess.Manual && strings.Contains(a.Run, "ckpt verify")
 }
 
+const checkAgain = "once the device plugins have registered and the pods are running, check again"
+
 // isCheckOfDevices reports whether a step asks which pods to recreate, after the kubelet has written a new device file.
 func isCheckOfDevices(a assess.Action) bool {
-	return isCheck(a) && strings.Contains(a.Text, "once the device plugins have registered")
+	return isCheck(a) && strings.Contains(a.Text, checkAgain)
 }
 
 func isCordon(a assess.Action) bool { return strings.HasPrefix(a.Run, "kubectl cordon ") }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // RunWithTimeout runs work in a goroutine and returns its error. A panic in work becomes an error. If work takes longer than
@@ -40,6 +42,10 @@ func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, err error) {
 		return nil, j.Plan.Busy
 	}
 	for _, f := range j.Plan.Files {
+		// At boot, the device file is only ever restored. That is safe at any age, and must not hold up the other files.
+		if filepath.Base(f.Path) == startup.DeviceCheckpoint {
+			continue
+		}
 		// A file from the future is old too: a machine whose clock has no battery boots in the past after a power cut.
 		if info, err := os.Stat(f.Path); err == nil && (info.ModTime().Before(j.Plan.Booted) || info.ModTime().After(time.Now())) {
 			continue

@@ -33,13 +33,13 @@ func (ch returningPodsCheck) find() []problem.Problem {
 	in := ch.startInput()
 	requesting, unknown := in.ReturningPodsWithDevices()
 	p := problem.Problem{File: file, Cause: podsReturn, Pods: requesting, Uncertain: true,
-		Text: loss + ", so pods that return before their device plugin get no devices"}
+		Text: loss + ". Pods that return before their device plugin then get no devices"}
 	p.Finding = kubelet.Finding{Code: row.Code, Severity: row.Severity, Path: file, Message: p.Text,
 		Hint: ch.command.checkAfterPluginsRegister().Text}
 	switch {
 	case requesting != nil:
 		p.Warning = !hadPlugin
-		p.Finding.Message += "; this may affect " + namedPods(ch.Node, requesting)
+		p.Finding.Message += ". This may affect " + namedPods(ch.Node, requesting)
 	case unknown != nil && hadPlugin:
 		p.Warning = true
 	default:
