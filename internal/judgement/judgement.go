@@ -64,7 +64,8 @@ func Of(blob []byte, q Question) File {
 	}
 	if v.Damage != nil && v.Damage.Reason == kubelet.DamageSyntax {
 		offset := min(int(v.Damage.Offset), len(blob))
-		if isWithinJSON := bytes.ContainsAny(blob[:offset], `{"`); isWithinJSON { // a prompt may start like null or like a list
+		isWithinJSON := bytes.ContainsAny(blob[:offset], `{"`) // a prompt may start like null or like a list
+		if isWithinJSON && offset < len(blob) {                // the end of the file does not show where a bracket is missing
 			f.Excerpt = secret.Around(blob, offset, q.ShowSecrets)
 		}
 	}

@@ -9,11 +9,11 @@ import (
 	"maps"
 	"math"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
@@ -109,9 +109,6 @@ func (e *explainer) explainMissingEntry(v Version) {
 	}
 }
 
-// fileEnd matches the end of a complete state file.
-var fileEnd = regexp.MustCompile(`"(dataC|c|C)hecksum"\s*:\s*[0-9]+\s*}\s*$`)
-
 // explainTruncation explains a file whose JSON ends early or has a syntax error, and lists the entries that are
 // complete before that point. It records nothing for a file that is empty or does not look like a state file.
 //
@@ -159,7 +156,7 @@ func (x *Explanation) describeBreak(blob []byte, fault *jsonfault.Fault, parsedT
 		damageStart = parsedTo
 		x.Kind, x.Confidence = KindByte, Possible
 		x.Text = fmt.Sprintf("the file cannot be read from byte %d on; %s complete before that", parsedTo, entries)
-	case fileEnd.Match(blob): // the file ends with its checksum, so nothing was cut off
+	case format.EndsWithChecksum(blob):
 		damageStart = len(blob)
 		x.Kind, x.Confidence = KindByte, Possible
 		x.Text = fmt.Sprintf("a bracket or quotation mark is still open where the file ends, at byte %d; %s complete",

@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/utils/cpuset"
 
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
@@ -152,6 +153,10 @@ func (e *explainer) explainSyntaxError([]Version) {
 	if e.mendLastString(errorAt) {
 		return
 	}
+	if fault.Reason == jsonfault.Truncated && format.EndsWithChecksum(e.blob) {
+		e.mendClosingBrace()
+		return
+	}
 	if fault.Reason == jsonfault.Truncated {
 		// The file may only seem truncated, because its closing brace was overwritten.
 		if last := len(e.blob) - 1; e.blob[last] != ',' { // after a comma, more than the brace is missing
@@ -165,6 +170,17 @@ func (e *explainer) explainSyntaxError([]Version) {
 		return
 	}
 	e.mendAround(errorAt)
+}
+
+// mendClosingBrace tests whether a closing brace was removed from the inside of the file. It records the first explanation that
+// it finds.
+func (e *explainer) mendClosingBrace() {
+	for i, c := range slices.Backward(e.blob) {
+		// An object ends before a comma, or before the end of another object or list.
+		if strings.IndexByte(",}]", c) >= 0 && (e.stopped() || e.mendWith(i, i, "}")) {
+			return
+		}
+	}
 }
 
 // innermostOpenBracket returns the offset of the last bracket that is still open where the JSON in blob breaks.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // Damage says where and how decoding a file stopped.
@@ -39,8 +40,17 @@ func SyntaxDamage(blob []byte) *Damage {
 	if f == nil {
 		return nil
 	}
+	if f.Reason == jsonfault.Truncated && EndsWithChecksum(blob) {
+		return &Damage{DamageSyntax, f.Offset, f.Err.Error()}
+	}
 	return &Damage{string(f.Reason), f.Offset, f.Err.Error()}
 }
+
+var fileEnd = lazyregexp.New(`"(dataC|c|C)hecksum"\s*:\s*[0-9]+\s*}\s*$`)
+
+// EndsWithChecksum reports whether blob ends as a complete state file does. Nothing was then cut off, even if a bracket is
+// still open.
+func EndsWithChecksum(blob []byte) bool { return fileEnd.Match(blob) }
 
 // typeDamage describes valid JSON whose types do not fit r's version.
 func (r *reading[S]) typeDamage() *Damage {
@@ -75,15 +85,15 @@ func (d *Damage) Finding(blob []byte) finding.Finding {
 	if strings.HasPrefix(string(blob), byteOrderMark) {
 		return finding.ByteOrderMark.At("")
 	}
+	if offset >= int64(size) { // the decoder's text would speak of an early end
+		return finding.NotJSON.At("", "a bracket or quotation mark is still open where the file ends", offset, size)
+	}
 	return syntaxRow(blob, offset).At("", d.Error, offset, size)
 }
 
 // syntaxRow returns the kind of finding for a syntax error at offset. It recognises common mistakes of editing by hand:
 // a comment, a trailing comma, and single or curly quotes.
 func syntaxRow(blob []byte, offset int64) finding.Row {
-	if offset >= int64(len(blob)) {
-		return finding.NotJSON
-	}
 	before := strings.TrimRight(string(blob[:offset]), " \t\r\n")
 	switch c := blob[offset]; {
 	case c == '#' || c == '/':

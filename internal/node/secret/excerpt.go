@@ -7,6 +7,10 @@ import (
 // Excerpt is the text on both sides of a position in a file.
 type Excerpt struct{ Before, After string }
 
+// fieldNames are shown wherever they stand, because a slip in an edit can take away the punctuation that marks them as keys.
+var fieldNames = WordsOf(layoutFields, `data dataChecksum podEntries numberOfAssignments memoryMap cells total systemReserved
+	allocatable reserved free numaAffinity type size PodUID ContainerName ResourceName DeviceIDs AllocResp`)
+
 // Around returns a few characters on both sides of an offset in a damaged state file. Text that a kubelet cannot have
 // written there is masked, and so is the data of pods and plugins, unless showSecrets is set.
 func Around(blob []byte, offset int, showSecrets bool) Excerpt {
@@ -20,7 +24,9 @@ func Around(blob []byte, offset int, showSecrets bool) Excerpt {
 	window := blob[from:min(offset+reach, len(blob))]
 	masked := make([]bool, len(window))
 	for _, p := range cutAtQuotes(window, WordsOf()) {
-		if showSecrets || len(p.text)-p.kept <= maxStray {
+		unexpected := string(p.text[p.kept:])
+		isFieldName := fieldNames.Has(strings.Trim(unexpected, "{}[],: \t\r\n"))
+		if showSecrets || len(unexpected) <= maxStray || isFieldName {
 			continue
 		}
 		for i := p.kept; i < len(p.text); i++ {

@@ -97,8 +97,10 @@ func positionOf(pieces []piece, i int) position {
 		after = strings.TrimSpace(string(pieces[i+1].text))
 	}
 	opensMember := strings.HasSuffix(before, "{") || strings.HasSuffix(before, ",")
+	precedesColon := strings.HasPrefix(after, ":")
+	lacksOnlyComma := precedesColon && i > 1 && (before == "" || strings.HasSuffix(before, "}") || strings.HasSuffix(before, "]"))
 	return position{
-		isKey:      opensMember && (strings.HasPrefix(after, ":") || after == ""), // a truncated file may end in a key
+		isKey:      lacksOnlyComma || (opensMember && (precedesColon || after == "")), // a truncated file may end in a key
 		followsKey: strings.HasSuffix(before, ":"),
 		isListItem: strings.HasSuffix(before, "[") || before == ",",
 	}
