@@ -70,8 +70,8 @@ func completeSetting(_ *cobra.Command, _ []string, typed string) ([]cobra.Comple
 	return offers, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 }
 
-// completeRelease offers releases, and keywords such as "next" that are relative to the node's release. A command that
-// may run without a node gets no keywords. In a list such as "1.36,1.37", the last element is completed.
+// completeRelease offers releases. Commands that can read a node also get keywords such as "next", which are relative to the
+// node's release. The exception is ckpt fix with a PATH. In a list such as "1.36,1.37", the last element is completed.
 func completeRelease(cmd *cobra.Command, paths []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	values := startup.Releases()
 	mayFixSingleFiles := cmd.Name() == "fix" && len(paths) > 0
