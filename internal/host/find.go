@@ -43,8 +43,9 @@ func NodeOfFile(opts Options, file string) (owner Options, onNode string, ok boo
 		return opts, "", false
 	}
 	if prefix != "" { // the file is PREFIX/var/lib/kubelet/NAME, so PREFIX is the root of its node
-		opts.Root, _ = NewFileReader(opts.Root, nil).Resolve(prefix)
-		if opts.Root == "" { // Resolve has failed
+		files := NewFileReader(opts.Root, nil)
+		opts.Root, _ = files.Resolve(prefix)
+		if opts.Root == "" || !isDir(files, prefix) {
 			return opts, "", false
 		}
 	}

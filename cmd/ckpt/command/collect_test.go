@@ -29,7 +29,7 @@ func collected(t *testing.T, dir string) string {
 func sameAnswer(t *testing.T, dir, archive string, args ...string) {
 	t.Helper()
 	anywhere := strings.NewReplacer(" --root "+dir, "", dir, "", archive, "", ", run on the node: ", ": ", "on the node: ", "",
-		"sudo ckpt verify", "ckpt verify", "sudo ckpt explain", "ckpt explain")
+		"ckpt fix "+dir, "ckpt fix", "sudo ckpt fix", "ckpt fix", "sudo ckpt verify", "ckpt verify", "sudo ckpt explain", "ckpt explain")
 	wantCode, want, _ := run(0, nil, slices.Concat(args, []string{dir})...)
 	code, got, errs := run(0, nil, slices.Concat(args, []string{archive})...)
 	if code != wantCode || anywhere.Replace(got) != anywhere.Replace(want) {

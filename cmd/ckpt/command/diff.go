@@ -64,6 +64,7 @@ be read.`,
 // run runs ckpt diff: it compares two files or two nodes, prints the differences, and ends with exit code 1 if there
 // are any. If a file cannot be decoded, the exit code is 3, even if other files differ.
 func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
+	args = o.pathsBelowRoot(cmd, args)
 	a, b := args[0], args[1]
 	flags := fileFlags{kind: o.kind}
 	opts, err := flags.kubeletOptions(o.newReader(cmd))

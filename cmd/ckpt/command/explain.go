@@ -93,6 +93,7 @@ func (o *explainOptions) run(cmd *cobra.Command, paths []string) error {
 	}
 	paths, closePipe := pipeAsStdin(cmd, paths)
 	defer closePipe()
+	paths = o.pathsBelowRoot(cmd, paths)
 	if cmd.Flags().Changed("fits") {
 		return o.explainFit(cmd, paths)
 	}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
@@ -28,6 +30,7 @@ type fileNodes struct {
 	// where and snap are the node that was read last. One is enough, since the files of a node come one after another.
 	where host.Options
 	snap  *node.Snapshot
+	wait  podWait
 	// skippedNode is set once a flag has kept a file from being judged with its node.
 	skippedNode bool
 	// settings say what flags such as --set mean for the files that are judged without a node. flagsForFiles sets them.
@@ -81,6 +84,7 @@ func (n *fileNodes) loadNode(root string) (err error) {
 		}
 	}
 	n.where.Root, n.where.Cache = root, n.cache
+	n.wait = podWait{}
 	n.snap, err = host.Read(n.cmd.Context(), n.where)
 	if err != nil {
 		return readError(err)
@@ -101,8 +105,27 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 		return nil, nil
 	}
 	how := n.o.assessOptions(n.where, n.snap, false /* oneOfSeveral */)
-	how.File = filepath.Base(name)
-	return n.o.assessInTime(n.cmd, n.snap, how)
+	how.File, how.Dir = filepath.Base(name), n.dirOf(name)
+	result, err := n.o.assessOnceSettled(n.cmd, n.where, n.snap, how, &n.wait)
+	if err != nil {
+		return nil, err
+	}
+	n.snap = result.Snapshot // the node's next file is judged by the latest reading
+	return result, nil
+}
+
+// dirOf says how a suggested ckpt fix reaches the named file and its node, which must have been read last. It returns nil for
+// a file of this machine, or of the node at --root.
+func (n *fileNodes) dirOf(name string) *assess.NamedDir {
+	if n.where.Root == n.o.root {
+		return nil
+	}
+	dir := n.o.namedDir(n.o.env, n.where.Root)
+	dir.File = path.Join(n.o.root, name)
+	if asTyped, _, _ := strings.Cut(dir.File, node.StateDir+"/"); rewrite.IsSameFile(asTyped, dir.Path) {
+		dir.Path = asTyped
+	}
+	return dir
 }
 
 // question returns the question that the flags from flagsForFiles ask about each file. The names of pods come from the

@@ -2,6 +2,8 @@ package command
 
 import (
 	"iter"
+	"path"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -9,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 )
@@ -25,6 +28,26 @@ func (o *rootFlag) addFlags(cmd *cobra.Command) {
 // newReader returns a reader of state files below --root, for which "-" is the command's standard input.
 func (o *rootFlag) newReader(cmd *cobra.Command) *input.Reader {
 	return host.NewFileReader(o.root, cmd.InOrStdin())
+}
+
+// pathsBelowRoot returns the PATH arguments as paths below --root. An argument may already begin with that directory, as the
+// shell's completion writes it. It then loses that part, unless the path exists below --root as it is.
+func (o *rootFlag) pathsBelowRoot(cmd *cobra.Command, args []string) []string {
+	root, err := filepath.Abs(o.root)
+	if o.root == "" || err != nil {
+		return args
+	}
+	return collections.MapSlice(args, func(arg string) string {
+		whole, _ := filepath.Abs(arg)
+		rest, err := filepath.Rel(root, whole)
+		if arg == input.Stdin || err != nil || !filepath.IsLocal(rest) {
+			return arg
+		}
+		if _, err := o.newReader(cmd).Stat(arg); !input.IsAbsent(err) {
+			return arg
+		}
+		return path.Join("/", filepath.ToSlash(rest))
+	})
 }
 
 // readBytes returns the bytes of one file below --root, or of standard input for "-".

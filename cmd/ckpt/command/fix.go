@@ -23,6 +23,10 @@ type fixOptions struct {
 	output                                     string
 	// paths are the PATH arguments. If PATH is the directory of a node, resolvePaths moves it to --root and clears paths.
 	paths []string
+	// nodeDir is that PATH, unless the user has given --root too.
+	nodeDir string
+	// kubeletDir is set if PATH is a copy of only the kubelet's directory.
+	kubeletDir *host.Options
 }
 
 func newFix(env Env) *cobra.Command {
@@ -44,8 +48,9 @@ and devices unless you add --allow-loss.
 Without PATH, fix repairs this node. If PATH is the directory of one node, fix
 repairs that node. If PATH is a state file or a directory of state files, fix
 repairs only those files; add --kubelet to convert them for another release.
-If you have edited a file on purpose, --reseal keeps the edit and computes new
-checksums.
+A file in a node's kubelet directory is repaired as part of that node, even if
+it is missing. If you have edited a file on purpose, --reseal keeps the edit and
+computes new checksums.
 
 Before fix restarts the kubelet, it checks the whole node with its own settings.
 Flags such as --config or --kubelet can describe a change that you have not made
@@ -101,6 +106,7 @@ func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 	if o.undo && len(args) > 1 {
 		return fmt.Errorf("--undo takes one PATH, but got %d", len(args))
 	}
+	args = o.pathsBelowRoot(cmd, args)
 	isDirectory := func(path string) bool { return o.isDirectory(cmd, path) }
 	if o.reseal && (len(args) == 0 || slices.ContainsFunc(args, isDirectory)) {
 		return errors.New("--reseal would also keep damage, so name the file that you have edited")
@@ -160,6 +166,9 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
+	}
+	if o.kubeletDir != nil {
+		return o.fixKubeletDir(cmd, job, where)
 	}
 	return o.confirmAndApply(cmd, job)
 }

@@ -45,7 +45,7 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 		return endUnapplied(prepareErr)
 	}
 	if !o.yes {
-		confirmed, err := o.confirm(cmd, job.Plan, keyboard)
+		confirmed, err := o.confirm(cmd, job, keyboard)
 		if err != nil {
 			return err
 		}
@@ -74,6 +74,9 @@ func (o *fixOptions) writePlan(w io.Writer, job *repair.Job, show report.Options
 	rows.Add("impact", job.Impact()...)
 	rows.Add("warning", job.Warnings()...)
 	rows.Add("note", job.WhyNoStart())
+	if fix := job.Plan.Assessment; fix != nil && len(o.paths) > 0 && job.Needed() { // the user may have edited a named file on purpose
+		rows.Add("note", fix.Before.KeepEdit)
+	}
 	return writeRows(w, rows, show)
 }
 
@@ -95,15 +98,15 @@ func rowsToStart(job *repair.Job) (rows output.Rows) {
 	return rows
 }
 
-// confirm asks the user whether to carry out plan. If it cannot ask, the plan is not confirmed. With text output, it
+// confirm asks the user whether to carry out the job. If it cannot ask, the plan is not confirmed. With text output, it
 // tells the user that an unconfirmed plan has changed nothing. It fails only if ckpt is interrupted.
-func (o *fixOptions) confirm(cmd *cobra.Command, plan repair.Plan, keyboard io.Reader) (confirmed bool, err error) {
+func (o *fixOptions) confirm(cmd *cobra.Command, job *repair.Job, keyboard io.Reader) (confirmed bool, err error) {
 	if o.output != "text" { // a question would break the JSON
 		return false, nil
 	}
 	out := cmd.OutOrStdout()
 	if keyboard == nil { // there is nobody to ask, as in a script
-		command := termtext.Sanitize(o.commandWithYes(cmd, plan))
+		command := termtext.Sanitize(o.commandWithYes(cmd, job))
 		fmt.Fprintln(out, "Nothing has been changed yet. To make these changes, run:", command)
 		return false, nil
 	}
@@ -183,6 +186,10 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 	if err := writeRows(out, rowsToStart(job), show); err != nil {
 		return err
 	}
+	if choices := choicesAfterRefusal(job.Plan); choices != nil {
+		fmt.Fprintln(out, "Nothing was changed, because this repair could harm pods. You have two choices.")
+		return writeRows(out, choices, show)
+	}
 	if text := o.whyNothingChanged(job); jobErr == nil && text != "" {
 		fmt.Fprintln(out, text)
 	}
@@ -198,6 +205,22 @@ func writeAnswerAfterUndo(cmd *cobra.Command, job *repair.Job, show report.Optio
 	}
 	fmt.Fprintln(cmd.OutOrStdout(), "\nAfter the undo, ckpt checked the node again:")
 	return report.WriteNode(cmd.OutOrStdout(), report.Text, report.AnswerOf(plan.Assessment.Before), show)
+}
+
+// choicesAfterRefusal returns the two ways to go on if a plan is refused in favour of other steps, but works with
+// --allow-loss. Otherwise it returns nil.
+func choicesAfterRefusal(plan repair.Plan) (rows output.Rows) {
+	if plan.Assessment == nil || (plan.Refusal != repair.Loss && plan.Refusal != repair.OtherAdvice) {
+		return nil
+	}
+	command, costs := assess.LossyAlternative(plan.Assessment)
+	if command == "" {
+		return nil
+	}
+	rows.Add("either", "follow the advice above")
+	rows.Add("or", "repair only the files, and accept the impact below: "+command)
+	rows.Add("impact", costs...)
+	return rows
 }
 
 const nothingChanged = "Nothing was changed."
@@ -324,15 +347,25 @@ func (o *fixOptions) logToJournal(job *repair.Job, jobErr error) {
 	}
 }
 
-// commandWithYes returns the shell line that carries out plan without asking: the current command, with sudo and --yes.
-// If the command read a list of pods from standard input, the line starts with a kubectl pipe that supplies it again.
-func (o *fixOptions) commandWithYes(cmd *cobra.Command, plan repair.Plan) string {
+// commandWithYes returns the shell line that carries out the job without asking: the current command with --yes. It has no sudo
+// for a copy that the user has read without it. If the command read a list of pods from standard input,
+// the line starts with a kubectl pipe that supplies it again.
+func (o *fixOptions) commandWithYes(cmd *cobra.Command, job *repair.Job) string {
+	paths := o.paths
+	if o.nodeDir != "" {
+		paths = []string{o.nodeDir}
+	}
+	command := "ckpt fix" + rerunArgs(cmd, paths)
+	isNamedCopy := len(paths) > 0 && !cmd.Flags().Changed("root") && !job.OwnNode
+	if !isNamedCopy || o.env.runsUnderSudo() {
+		command = "sudo " + command
+	}
 	var snap *node.Snapshot
-	if plan.Assessment != nil {
-		snap = plan.Assessment.Before.Snapshot
+	if job.Plan.Assessment != nil {
+		snap = job.Plan.Assessment.Before.Snapshot
 	}
 	runsOnNode := snap != nil && !snap.IsBelowRoot() // kubectl can then use the kubelet's credentials
-	return assess.RepeatPodList(commandWithSudo(cmd, o.paths...), o.pods, snap, runsOnNode) + " --yes"
+	return assess.RepeatPodList(command, o.pods, snap, runsOnNode) + " --yes"
 }
 
 // commandWithSudo returns a shell line that repeats the current command with sudo, for the given paths. It has all

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -14,7 +15,7 @@ import (
 )
 
 // planFiles plans the repair of the files at paths. It asks the same question about them as ckpt verify, and takes each
-// repair from that judgement. It refuses archives and standard input.
+// repair from that judgement or from the file's node. It refuses archives and standard input.
 func (o *fixOptions) planFiles(cmd *cobra.Command, where host.Options, paths []string) (plan repair.Plan, err error) {
 	releases, err := parseSimulatedReleases(o.releases)
 	if err != nil {
@@ -43,9 +44,16 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, where host.Options, paths []s
 		}
 		files = append(files, file)
 	}
-	plan, err = repair.ForFiles(cmd.Context(), o.request(where), files)
+	request := o.request(where)
+	if nodes.snap != nil && nodes.allOnOneNode(paths) {
+		request.Dir = nodes.dirOf(paths[0])
+	}
+	plan, err = repair.ForFiles(cmd.Context(), request, files)
 	if err != nil {
 		return plan, readError(err)
+	}
+	if plan.Assessment != nil {
+		printNotesOnNode(cmd, plan.Assessment.Before.Snapshot)
 	}
 	for _, note := range slices.Compact(plan.Notes) {
 		printNote(cmd, note)
@@ -55,7 +63,11 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, where host.Options, paths []s
 
 // request returns what package repair needs to read nodes, and to suggest commands for them.
 func (o *fixOptions) request(where host.Options) repair.Request {
-	return repair.Request{Where: where, AllowLoss: o.allowLoss, Boot: o.boot, Flags: o.argsToRead}
+	r := repair.Request{Where: where, AllowLoss: o.allowLoss, Boot: o.boot, Reseal: o.reseal, Flags: o.argsToRead}
+	if o.nodeDir != "" {
+		r.Dir = o.namedDir(o.env, o.nodeDir)
+	}
+	return r
 }
 
 // argsToRead returns those of the user's flags that still apply if the node is read with where.
@@ -75,11 +87,14 @@ func (o *fixOptions) argsToRead(where host.Options) string {
 
 // chooseChange judges the file that q names, and returns its repair or its resealed version.
 func (o *fixOptions) chooseChange(nodes *fileNodes, q judgement.Question) (repair.NamedFile, error) {
-	blob, err := o.readBytes(nodes.cmd, q.Name)
+	snap, onNode, err := nodes.readNodeOf(q.Name)
 	if err != nil {
 		return repair.NamedFile{}, err
 	}
-	snap, onNode, err := nodes.readNodeOf(q.Name)
+	blob, err := o.readBytes(nodes.cmd, q.Name)
+	if onNode && input.IsAbsent(err) && !o.reseal { // only the node can tell whether the file is needed, and rebuild it
+		return repair.NamedFile{Change: remedy.Change{File: q.Name}}, nil
+	}
 	if err != nil {
 		return repair.NamedFile{}, err
 	}

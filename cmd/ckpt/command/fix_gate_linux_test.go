@@ -133,7 +133,7 @@ func TestOnlyTheNodeWhoseFilesChangeIsRestarted(t *testing.T) {
 	wantVerbs(t, "")
 }
 
-func TestHarmOfARestoredFileNeedsConsent(t *testing.T) {
+func TestRestoredFileThatLacksAPodIsRebuilt(t *testing.T) {
 	serviceNode(t, "active running", func(n *fakenode.Node) {
 		n.EditCPUState(func(s *kubelet.CPUState) {
 			delete(s.Entries, fakenode.UPFPod)
@@ -141,10 +141,9 @@ func TestHarmOfARestoredFileNeedsConsent(t *testing.T) {
 		})
 		addBrace(n, fakenode.CPUFile)
 	})
-	says(t, "fix --yes --root host "+namedCPUFile, exitBad, "after this fix", "prod/upf-0")
-	wantVerbs(t, "")
-	says(t, "fix --yes --allow-loss --root host "+namedCPUFile, exitGood, "impact", "prod/upf-0")
+	says(t, "fix --yes --root host "+namedCPUFile, exitGood, "then rebuild it", "prod/upf-0")
 	wantVerbs(t, "stop start")
+	says(t, "verify --root host", exitGood)
 }
 
 func TestAllCommandsOfferToKeepTheSameEdit(t *testing.T) {

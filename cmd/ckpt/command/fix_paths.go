@@ -4,11 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 
 	"github.com/spf13/cobra"
 
+	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/repair"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
 // resolvePaths decides what the PATH arguments stand for, and returns the single files to repair. There are none if a
@@ -24,15 +28,40 @@ func (o *fixOptions) resolvePaths(cmd *cobra.Command) (files []string, err error
 	case err != nil:
 		return nil, err
 	case found == nil || (found.Bare && found.Archive == nil): // no node, or only a copy of the kubelet's directory
+		o.kubeletDir = found
 		return o.stateFilesIn(cmd, dir)
 	case found.Archive != nil:
 		return nil, fmt.Errorf("the node in %q is in an archive: run ckpt fix on the node itself", dir)
 	}
 	o.paths = nil // from here on, this is a fix of the whole node
-	if found.Root == o.root {
-		return nil, nil
+	if o.root == "" && found.Root != "" {
+		o.nodeDir = found.Root
 	}
-	return nil, cmd.Flags().Set("root", found.Root) // sets o.root, and makes suggested commands repeat the flag
+	o.root = found.Root
+	return nil, nil
+}
+
+// fixKubeletDir carries out the job for a copy of only the kubelet's directory. Intact files may still not fit the copy's
+// configuration or its machine, so the command ends with the answer and the exit code of ckpt verify.
+func (o *fixOptions) fixKubeletDir(cmd *cobra.Command, job *repair.Job, where host.Options) error {
+	if o.output == "text" {
+		isIntact := func(item repair.Item) bool { return item.Steps == nil && item.Left == "" }
+		job.Plan.Items = slices.DeleteFunc(job.Plan.Items, isIntact)
+	}
+	if err := o.confirmAndApply(cmd, job); err != nil {
+		return err
+	}
+	verify := &verifyOptions{nodeFlags: o.nodeFlags, console: o.console}
+	result, err := verify.assessNode(cmd, where, *o.kubeletDir, false /* oneOfSeveral */)
+	if err != nil {
+		return err
+	}
+	if o.output == "text" {
+		err = report.WriteNode(cmd.OutOrStdout(), report.Text, report.AnswerOf(result), o.reportOptions())
+	} else if result.Outcome != assess.Good {
+		printNote(cmd, assess.InOneLine(result))
+	}
+	return exitAfterWrite(result.Outcome, err)
 }
 
 // stateFilesIn returns the state files in a directory that is not a whole node, and prints a note that each file is

@@ -15,7 +15,7 @@ func TestFixOfNodeDirectory(t *testing.T) {
 				t.Errorf("the plan is\n%s%s\nbut with --root it is\n%s", got, errs, want)
 			}
 			_, plan, _ := runCkpt("fix", dir)
-			_, suggested, _ := strings.Cut(plan, "To make these changes, run: sudo ckpt ")
+			_, suggested, _ := strings.Cut(plan, "To make these changes, run: ckpt ")
 			if code, out, errs := runCkpt(strings.Fields(suggested)...); code != 0 || !strings.Contains(out, "\nDone: wrote cpu_manager_state.\n  backup  ") {
 				t.Fatalf("ckpt %s: exit code %d:\n%s%s", suggested, code, out, errs)
 			}
@@ -39,7 +39,7 @@ func TestFixOfOtherDirectories(t *testing.T) {
 		want               string
 	}{
 		{"state files", "mkdir x; cp bad/var/lib/kubelet/*_state x", "x", 0, "Done: wrote x/cpu_manager_state."},
-		{"a kubelet's directory", "cp -a bad/var/lib/kubelet x", "x", 0, "Done: wrote x/cpu_manager_state."},
+		{"a kubelet's directory", "cp -a bad/var/lib/kubelet x", "x", 3, "Done: wrote x/cpu_manager_state."},
 		{"undo of state files", "cp -a bad/var/lib/kubelet x", "--undo x", 3, "ckpt fix --undo x/FILE"},
 		{"several nodes", "true", "all", 2, "has several; name one of them, such as all/a"},
 		{"two directories", "true", "all/a bad", 3, "as the only PATH"},

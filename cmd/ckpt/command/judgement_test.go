@@ -36,7 +36,7 @@ func TestFixNeedsAStoredChecksum(t *testing.T) {
 func TestFixOfFileAgreesWithItsNode(t *testing.T) {
 	const file = " ../../../examples/broken-node/var/lib/kubelet/memory_manager_state"
 	says(t, "verify"+file, exitBad, "4 KiB less")
-	says(t, "fix --dry-run"+file, exitBad, "4 KiB less", "sudo ckpt fix --root")
+	says(t, "fix --dry-run"+file, exitBad, "4 KiB less", "recalculate NUMA memory totals")
 }
 
 func TestDeviceFileBesideTheOthers(t *testing.T) {

@@ -166,6 +166,13 @@ func (o *nodeFlags) sameNodeArgs() string {
 	return b.String()
 }
 
+// namedDir says how a suggested ckpt fix reaches the node in the directory dir, which the user has given as a PATH.
+func (o *nodeFlags) namedDir(env Env, dir string) *assess.NamedDir {
+	withoutRoot := *o
+	withoutRoot.root = ""
+	return &assess.NamedDir{Path: dir, Flags: withoutRoot.sameNodeArgs(), Sudo: env.runsUnderSudo()}
+}
+
 // portableArgs returns those of --kubelet-flags, --gates and --only that the user gave, for use in a suggested command.
 // These flags name no file, so they mean the same on another machine. Each flag has a space before it.
 func (o *nodeFlags) portableArgs() string {

@@ -37,6 +37,8 @@ type Env struct {
 	settleTime time.Duration
 }
 
+func (env Env) runsUnderSudo() bool { return env.Getenv("SUDO_USER") != "" }
+
 // New returns the ckpt command with all its subcommands.
 func New(env Env) *cobra.Command {
 	root := newRoot(env)

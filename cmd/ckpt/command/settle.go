@@ -1,6 +1,9 @@
 package command
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -8,32 +11,57 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
+
+// podWait records how long a command has waited for the pods of one node.
+type podWait struct {
+	began time.Time
+	since map[string]time.Time // by the pod's UID
+}
+
+// goesOn reports whether to wait any longer for these pods. limit is the time for each pod. On a busy node one pod follows
+// another, so the total may be three times as long.
+func (w *podWait) goesOn(pods []string, limit time.Duration) bool {
+	if len(pods) == 0 {
+		return false
+	}
+	if w.since == nil {
+		w.began, w.since = time.Now(), map[string]time.Time{}
+	}
+	for _, pod := range pods {
+		if w.since[pod].IsZero() {
+			w.since[pod] = time.Now()
+		}
+		if time.Since(w.since[pod]) >= limit {
+			return false
+		}
+	}
+	return time.Since(w.began) < 3*limit
+}
 
 // assessOnceSettled assesses the node snap. If the answer is not good, and a pod that is starting or ending may be the reason,
 // it reads the node again with the options where. It returns the answer for the last reading.
 //
-// It waits up to Env.settleTime for each pod. On a busy node one pod follows another, so the total may be three times as long.
-func (o *verifyOptions) assessOnceSettled(cmd *cobra.Command, where host.Options, snap *node.Snapshot, how assess.Options) (*assess.Result, error) {
+// All questions about one node share wait, so that the command waits only once. preflight.Verify does not wait at all.
+func (o *verifyOptions) assessOnceSettled(cmd *cobra.Command, where host.Options, snap *node.Snapshot, how assess.Options,
+	wait *podWait) (*assess.Result, error) {
 	const interval = 500 * time.Millisecond
-	began := time.Now()
-	waitingSince := map[string]time.Time{}
+	line := newProgress(o.env, "" /* unit */, nil /* fraction */)
+	defer line.clearLine()
 	for {
 		result, err := o.assessInTime(cmd, snap, how)
 		if err != nil || where.Pods != "" { // a list of pods cannot be read again, and would no longer fit the node
 			return result, err
 		}
 		pods := result.PassingObjections()
-		if len(pods) == 0 || time.Since(began) >= 3*o.env.settleTime {
+		if !wait.goesOn(pods, o.env.settleTime) {
 			return result, nil
 		}
-		for _, pod := range pods {
-			if waitingSince[pod].IsZero() {
-				waitingSince[pod] = time.Now()
-			}
-			if time.Since(waitingSince[pod]) >= o.env.settleTime {
-				return result, nil
-			}
+		if line != nil {
+			line.redraw(fmt.Sprintf("waiting for %s to start or end (%.0f s)", awaitedPods(snap, pods), time.Since(wait.began).Seconds()))
 		}
 		select {
 		case <-cmd.Context().Done():
@@ -45,4 +73,18 @@ func (o *verifyOptions) assessOnceSettled(cmd *cobra.Command, where host.Options
 			return nil, err
 		}
 	}
+}
+
+// awaitedPods names only the first of the pods with these UIDs, because a progress line must not wrap.
+func awaitedPods(snap *node.Snapshot, uids []string) string {
+	uids = sorted.Unique(uids)
+	uids = slices.DeleteFunc(uids, func(uid string) bool { return uid == "" }) // "" stands for a pod that is not known
+	if len(uids) == 0 {
+		return "a pod"
+	}
+	first := termtext.Sanitize(cmp.Or(podNames(snap)(uids[0]), uids[0]))
+	if more := len(uids) - 1; more > 0 {
+		return fmt.Sprintf("%s and %d more %s", first, more, words.Plural(more, "pod", "pods"))
+	}
+	return first
 }

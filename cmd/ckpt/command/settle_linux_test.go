@@ -1,11 +1,15 @@
 package command
 
 import (
+	"bufio"
 	"crypto/sha256"
 	"fmt"
+	"io"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -132,17 +136,42 @@ func setRunning(t *testing.T, root, uid string, runs bool) {
 // The kubelet drops a pod that is deleted by force from the CPU file first, and then from allocated_pods_state.
 func TestCheckWaitsForAPodThatIsDeletedByForce(t *testing.T) {
 	for delay, want := range map[time.Duration]exitCode{1200 * time.Millisecond: exitGood, time.Hour: exitBad} {
-		n := newPodNode(t, podNeeds{pinned: true})
-		n.kubeletRuns = true
-		n.forgetDB(fakenode.CPUFile)
-		flags := n.write(false)
-		n.forgetDB(fakenode.AllocatedFile)
-		secondWrite := func() {
-			setContent(t, flags[1]+"/var/lib/kubelet/"+fakenode.AllocatedFile, string(n.Files[fakenode.AllocatedFile]))
+		for _, files := range [][]string{nil, {namedCPUFile}, {namedCPUFile, namedCPUFile}} {
+			flags, secondWrite := nodeWithPodDeletedByForce(t)
+			code, said, waited := verifyDuring(t, delay, secondWrite, append(flags, files...))
+			if code != want || waited == 0 || waited > System().settleTime {
+				t.Errorf("%q: exit code %d after %v, want %d after one wait:\n%s", files, code, waited, want, said)
+			}
 		}
-		if code, said, waited := verifyDuring(t, delay, secondWrite, flags); code != want || waited == 0 {
-			t.Errorf("exit code %d after %v, want %d after a wait:\n%s", code, waited, want, said)
-		}
+	}
+}
+
+// nodeWithPodDeletedByForce returns the flags for a node between the kubelet's two writes, and a function that makes the second.
+func nodeWithPodDeletedByForce(t *testing.T) (flags []string, secondWrite func()) {
+	n := newPodNode(t, podNeeds{pinned: true})
+	n.kubeletRuns = true
+	n.forgetDB(fakenode.CPUFile)
+	flags = n.write(false)
+	n.forgetDB(fakenode.AllocatedFile)
+	return flags, func() {
+		setContent(t, flags[1]+"/var/lib/kubelet/"+fakenode.AllocatedFile, string(n.Files[fakenode.AllocatedFile]))
+	}
+}
+
+func TestTerminalShowsTheAwaitedPod(t *testing.T) {
+	tty, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
+	if err != nil {
+		t.Skip("no pseudo terminal to be had: ", err)
+	}
+	defer tty.Close()
+	flags, _ := nodeWithPodDeletedByForce(t)
+	synctest.Test(t, func(*testing.T) {
+		time.Sleep(time.Until(fakenode.LongAgo.Add(15 * time.Second)))
+		Run(Env{Stdout: io.Discard, Stderr: tty, settleTime: time.Second}, append([]string{"verify"}, flags...))
+	})
+	fmt.Fprintln(tty, "(end)") // the terminal echoes all that is written to it
+	if echoed, _ := bufio.NewReader(tty).ReadString(')'); !strings.Contains(echoed, "waiting for prod/db to start or end") {
+		t.Errorf("the terminal shows %q, want the name of the pod", echoed)
 	}
 }
 

@@ -52,7 +52,8 @@ kubelet's configuration. With --kubelet, "current" is the node's release, and
 "next" is the release after it. verify never changes the node.
 
 With -o json, a script needs three fields: "outcome" (good, bad or unknown),
-"answer" and "fix". For files, the output is an array with one object for each.
+"answer" and "fix". For files, the output is an array with one object for each:
+  ckpt verify -o json FILE | jq '.[] | .outcome, .answer, .fix'
 For a node, "answer" and "fix" are in the list "answers":
   ckpt verify -o json | jq '.outcome, .answers[].answer, .answers[].fix'
 "actions" has the same steps as data. No other field has steps to take.
@@ -107,6 +108,7 @@ func (o *verifyOptions) run(cmd *cobra.Command, paths []string) error {
 	if len(paths) == 0 {
 		return o.verifyNodes(cmd, nil /* found */, format)
 	}
+	paths = o.pathsBelowRoot(cmd, paths)
 	found := findNodes(cmd, where, paths)
 	if found == nil || o.hasSingleFileFlags() {
 		return o.verifyFiles(cmd, host.WithNodesBelow(where, paths), format)

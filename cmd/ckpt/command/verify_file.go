@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"path/filepath"
 
@@ -138,11 +139,13 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) judgedItem {
 	content, err := item.Load(w.buf)
 	w.buf = content.Bytes // the worker reuses the buffer for its next file
 	var onNode *assess.Result
-	if err == nil && how.onNode != nil {
-		onNode, err = how.onNode(item.Name)
+	if (err == nil || input.IsAbsent(err)) && how.onNode != nil {
+		var nodeErr error
+		onNode, nodeErr = how.onNode(item.Name)
+		err = cmp.Or(nodeErr, err)
 	}
 	if err != nil {
-		f := report.File{Name: item.Name}
+		f := report.File{Name: item.Name, OnNode: onNode}
 		f.Verdict, f.Failure = unreadableVerdict(item.Name, err, how.question.Options)
 		// If the file is too large, content still has its start. That is enough to say that the file is a log, but not to
 		// draw conclusions from the log.

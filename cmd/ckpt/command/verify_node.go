@@ -255,7 +255,7 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, options, location host.Op
 			how.Question = o.commandLine
 		}
 	}
-	return o.assessOnceSettled(cmd, options, snap, how)
+	return o.assessOnceSettled(cmd, options, snap, how, new(podWait))
 }
 
 // assessInTime assesses the node in snap, with a time limit on the search for what has damaged its files. Any error
@@ -280,6 +280,9 @@ func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, o
 		flags := o.nodeFlags
 		flags.root = where.Root // differs from --root if the node was given as a PATH
 		how.Flags = flags.sameNodeArgs()
+		if where.Root != o.root && !where.Bare {
+			how.Dir = o.namedDir(o.env, where.Root)
+		}
 	}
 	return how
 }

@@ -33,6 +33,10 @@ func (f File) writeExplanation(p *page.Page, o Options) {
 		f.writeLog(p, o)
 		return
 	}
+	if f.OnNode != nil && f.isUnreadable() { // the file is missing, so only its node has something to say
+		f.writeNodeAnswer(p)
+		return
+	}
 	if f.Log != nil && len(f.Log.Findings) > 0 { // they were pasted together
 		f.writeLog(p, o)
 		p.Line()

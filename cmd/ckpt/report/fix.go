@@ -142,7 +142,6 @@ func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 		answer.writeText(p)
 		var rows output.Rows
 		rows.Add("next", f.startHint())
-		rows.Add("note", node.NotesOnRefusal()...)
 		p.Rows(rows...)
 	}
 	return writePage(w, p)

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -23,24 +25,28 @@ type NamedFile struct {
 	// MayKeepEdit is set if a refusal should say how to keep an edit of the file, provided that its node allows that.
 	MayKeepEdit bool
 
+	owner  owner
+	path   string // the path at which this process reaches the file, without links
 	onNode string // the path by which a kubelet knows the file, if one does
+	// isUnfit is set if the file's own change is not enough for its node.
+	isUnfit bool
 }
 
 // ForFiles plans the changes of named files, and writes nothing. files must not be empty.
 //
-// Files of the same node are assessed together. If the files belong to several nodes, the plan's forecast is for this
-// machine, because a job can stop and start only this machine's kubelet.
+// Files of the same node are assessed together. If their own changes are not enough, they get the changes that the node's plan
+// has for them. That needs a command for each node, so with several nodes such a file is left as it is. The plan's forecast is
+// then for this machine, because a job can stop and start only this machine's kubelet.
 func ForFiles(ctx context.Context, r Request, files []NamedFile) (Plan, error) {
+	distinct, err := locateOnce(r.Where, files)
+	if err != nil {
+		return Plan{}, err
+	}
 	var owners []owner
 	filesOf := map[owner][]NamedFile{}
-	for _, f := range files {
-		o, onNode, err := ownerOf(r.Where, f.File)
-		if err != nil {
-			return Plan{}, err
-		}
-		f.onNode = onNode
-		owners = collections.AppendUnique(owners, o)
-		filesOf[o] = append(filesOf[o], f)
+	for _, f := range distinct {
+		owners = collections.AppendUnique(owners, f.owner)
+		filesOf[f.owner] = append(filesOf[f.owner], f)
 	}
 	if i := slices.IndexFunc(owners, func(o owner) bool { return o.local }); i > 0 {
 		owners[0], owners[i] = owners[i], owners[0]
@@ -48,6 +54,12 @@ func ForFiles(ctx context.Context, r Request, files []NamedFile) (Plan, error) {
 	plan, err := r.planFor(ctx, owners[0], filesOf[owners[0]])
 	if err != nil {
 		return Plan{}, err
+	}
+	isUnfit := func(f NamedFile) bool { return f.isUnfit }
+	if len(owners) == 1 && !r.Reseal && slices.ContainsFunc(filesOf[owners[0]], isUnfit) {
+		r.Where.Root, r.Where.Only = owners[0].root, ""
+		r.files = collections.MapSlice(distinct, func(f NamedFile) string { return path.Base(f.onNode) })
+		return r.planFromNode(ctx)
 	}
 	for _, o := range owners[1:] {
 		other, err := r.planFor(ctx, o, filesOf[o])
@@ -58,6 +70,40 @@ func ForFiles(ctx context.Context, r Request, files []NamedFile) (Plan, error) {
 	}
 	plan.again = func(ctx context.Context) (Plan, error) { return ForFiles(ctx, r, files) }
 	return plan, nil
+}
+
+// locateOnce finds the owner of each file, and leaves out further names of the same file. Hard links count as separate files,
+// because a write replaces only one of them.
+func locateOnce(where host.Options, files []NamedFile) (distinct []NamedFile, err error) {
+	for _, f := range files {
+		f.owner, f.onNode, err = ownerOf(where, f.File)
+		if err != nil {
+			return nil, err
+		}
+		f.path, err = resolvePath(where.Root, f.File)
+		if err != nil {
+			return nil, err
+		}
+		i := slices.IndexFunc(distinct, func(earlier NamedFile) bool { return rewrite.IsSamePlace(earlier.path, f.path) })
+		switch {
+		case i < 0:
+			distinct = append(distinct, f)
+		case f.owner.isNode && !distinct[i].owner.isNode: // only this name shows that a kubelet uses the file
+			distinct[i] = f
+		}
+	}
+	return distinct, nil
+}
+
+// planFromNode reads the node, and returns the part of its plan that is for r.files.
+func (r Request) planFromNode(ctx context.Context) (Plan, error) {
+	snap, err := host.Read(ctx, r.Where)
+	if err != nil {
+		return Plan{}, err
+	}
+	plan, err := ForNode(ctx, r, snap)
+	plan.again = r.planFromNode
+	return plan, err
 }
 
 // merge adds the files of another owner to the plan.
@@ -128,12 +174,17 @@ func (r Request) assessOnNode(ctx context.Context, plan *Plan, root string, file
 			if f.MayKeepEdit {
 				refusal.Alternative = assess.AdviceToKeepEdit(v.next.snap, question)
 			}
+			if refusal.WayOut == nil && !r.Reseal {
+				refusal.WayOut = []string{r.adviceToAskNode(question)}
+			}
+			f.isUnfit = true
 			continue
 		}
 		ofFile, err := assess.AtNextStart(withChanges(v.next.snap, files), question)
 		if err != nil {
 			return err
 		}
+		f.isUnfit = ofFile.Outcome == assess.Bad
 		r.addFileResult(plan, f, ofFile)
 		if reseals(f.Change) {
 			ofEdits = append(ofEdits, ofFile)
@@ -155,29 +206,25 @@ func (r Request) assessOnNode(ctx context.Context, plan *Plan, root string, file
 // if the file stays bad without any step, or if a resealed edit would stop the kubelet.
 func (r Request) addFileResult(plan *Plan, f *NamedFile, ofFile *assess.Result) {
 	snap, name := ofFile.Snapshot, ofFile.Options.File
-	fixCommand := "sudo ckpt fix" + ofFile.Options.Flags
-	if len(r.Where.Versions) > 0 {
-		fixCommand += " --kubelet " + termtext.ShellWord(r.Where.Versions[0])
-	}
-	fixNode := "to repair the whole node, run: " + fixCommand
+	askNode := r.adviceToAskNode(ofFile.Options)
 	isAccepted := r.acceptsHarmOf(ofFile, f.Steps != nil || slices.Contains(snap.Resealed, name))
 	switch {
 	case reseals(f.Change) && ofFile.Main.Stops:
 		refusal := remedy.NotResealed(assess.FaultOfEdit(ofFile))
-		refusal.Alternative = "if your edit is not the cause, revert the edit and repair the whole node: " + fixCommand
+		refusal.Alternative = "if your edit is not the cause, revert the edit; then, " + askNode
 		f.refuse(refusal)
 	case reseals(f.Change): // the risks of an edit depend on the whole node, so the caller adds them
 	case isAccepted:
 		plan.fileRisks = append(plan.fileRisks, assess.Risks(ofFile)...)
 	case ofFile.Outcome == assess.Bad && f.Steps == nil:
-		refusal := &remedy.Refusal{Condition: "intact, but it does not fit its node", Cause: assess.InOneLine(ofFile), WayOut: []string{fixNode}}
+		refusal := &remedy.Refusal{Condition: "intact, but it does not fit its node", Cause: assess.InOneLine(ofFile), WayOut: []string{askNode}}
 		if f.MayKeepEdit {
 			refusal.Alternative = assess.AdviceToKeepEdit(snap, ofFile.Options)
 		}
 		f.refuse(refusal)
 		plan.Notes = append(plan.Notes, assess.NotesOnResealed(snap, []remedy.Change{{File: name}})...)
 	case ofFile.Outcome == assess.Bad:
-		plan.Notes = append(plan.Notes, "after this fix, "+assess.InOneLine(ofFile)+"; "+fixNode)
+		plan.Notes = append(plan.Notes, "after this fix, "+assess.InOneLine(ofFile)+"; "+askNode)
 	case ofFile.Outcome == assess.Unknown:
 		plan.Notes = append(plan.Notes, f.File+": "+assess.InOneLine(ofFile))
 	}
@@ -187,6 +234,15 @@ func (r Request) addFileResult(plan *Plan, f *NamedFile, ofFile *assess.Result) 
 	if !isAccepted {
 		plan.FilesOutcome = assess.Worse(plan.FilesOutcome, ofFile.Outcome)
 	}
+}
+
+// adviceToAskNode advises ckpt verify for the whole node. A plain ckpt fix might refuse.
+func (r Request) adviceToAskNode(o assess.Options) string {
+	command := "sudo ckpt verify" + o.Flags
+	if len(r.Where.Versions) > 0 {
+		command += " --kubelet " + termtext.ShellWord(r.Where.Versions[0])
+	}
+	return "to see the steps that repair the node, run: " + command
 }
 
 // withChanges returns the node as if the changes of its files had been written.

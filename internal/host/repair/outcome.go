@@ -26,7 +26,7 @@ func (j *Job) Outcome(err error) assess.Outcome {
 	if j.leavesProblem() {
 		return assess.Bad
 	}
-	if j.Plan.Assessment == nil { // the plan is not for a whole node
+	if j.Plan.Assessment == nil || j.Plan.namesSeveralFiles {
 		return j.Plan.FilesOutcome
 	}
 	// A kubelet that keeps failing can look as if it were starting. Only a start that this job has seen ends the outage.

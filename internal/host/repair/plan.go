@@ -69,6 +69,8 @@ type Plan struct {
 	oldLogDir string
 	// fileRisks are the risks that come from the named files themselves, whoever starts the kubelet.
 	fileRisks []assess.Risk
+	// namesSeveralFiles is set if Assessment is about the whole node, but only FilesOutcome is what the user has asked about.
+	namesSeveralFiles bool
 	// after is the assessment of the whole node with the planned files. It may be nil.
 	after *assess.Result
 	// ownFlags are the flags with which a suggested command reads the whole node with its own settings.

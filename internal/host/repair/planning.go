@@ -53,7 +53,7 @@ func withoutOutage(snap *node.Snapshot) *node.Snapshot {
 // if the node cannot be assessed.
 func (r Request) planForNode(ctx context.Context, v views) (Plan, error) {
 	root, snap := r.Where.Root, v.asked.snap
-	o := assess.FixOptions{Flags: v.asked.options.Flags, PodList: r.Where.Pods, AllowLoss: r.AllowLoss, Boot: r.Boot}
+	o := assess.FixOptions{Flags: v.asked.options.Flags, PodList: r.Where.Pods, AllowLoss: r.AllowLoss, Boot: r.Boot, Files: r.files, Dir: r.Dir}
 	fix, err := assess.PlanFix(ctx, snap, o)
 	switch {
 	case err != nil:
@@ -63,7 +63,13 @@ func (r Request) planForNode(ctx context.Context, v views) (Plan, error) {
 	case fix.Undecided() != nil: // evidence is missing, so the kubelet's start cannot be simulated
 		return Plan{}, fix.Undecided()
 	}
-	plan := Plan{Assessment: fix, onNode: true, oldLogDir: oldLogDir(root, deviceFile)}
+	plan := Plan{Assessment: fix, onNode: true, oldLogDir: oldLogDir(root, deviceFile), namesSeveralFiles: len(r.files) > 1}
+	if plan.namesSeveralFiles {
+		plan.FilesOutcome, err = assess.OutcomeOfFiles(fix.After, r.files)
+		if err != nil {
+			return Plan{}, err
+		}
+	}
 	if err := plan.forecastForNode(ctx, v); err != nil {
 		return Plan{}, err
 	}
@@ -86,7 +92,10 @@ func (r Request) planForNode(ctx context.Context, v views) (Plan, error) {
 // lose without them, which decides whether a job may start the kubelet when it has written nothing.
 func (p *Plan) forecastForNode(ctx context.Context, v views) error {
 	fix := p.Assessment
-	assessed := map[*node.Snapshot]*assess.Result{v.asked.snap: fix.Before}
+	assessed := map[*node.Snapshot]*assess.Result{}
+	if fix.Before.Options.File == "" { // the answer for one file says nothing about the others
+		assessed[v.asked.snap] = fix.Before
+	}
 	for _, each := range []view{v.own, v.next} {
 		if assessed[each.snap] != nil {
 			continue
@@ -98,7 +107,7 @@ func (p *Plan) forecastForNode(ctx context.Context, v views) error {
 		assessed[each.snap] = result
 	}
 	after := fix.After
-	if v.next.snap != v.asked.snap {
+	if assessed[v.next.snap] != fix.Before {
 		ofWholeNode, err := assess.Review(assessed[v.next.snap], fix.Plan)
 		if err != nil {
 			return err

@@ -78,12 +78,13 @@ func riskError(risks []assess.Risk) error {
 
 // describesWholeNode reports whether the report on p.Assessment covers all that the kubelet's start depends on.
 func (p *Plan) describesWholeNode() bool {
-	return p.Assessment != nil && p.Assessment.Before.Snapshot.Only == ""
+	return p.Assessment != nil && !p.describesOneManager()
 }
 
-// describesOneManager reports whether p.Assessment is limited by --only. Its report then says nothing about the other managers.
+// describesOneManager reports whether p.Assessment is limited by --only, or to one named file. Its report then says nothing
+// about the other managers.
 func (p *Plan) describesOneManager() bool {
-	return p.Assessment != nil && p.Assessment.Before.Snapshot.Only != ""
+	return p.Assessment != nil && (p.Assessment.Before.Snapshot.Only != "" || p.Assessment.Before.Options.File != "")
 }
 
 // Impact describes the risks of a prepared job. It returns nil if the report on the whole node has its own account of them.
@@ -103,7 +104,16 @@ func (j *Job) Impact() []string {
 	case p.Outlook == WillFail:
 		return append([]string{assess.InOneLine(p.after)}, assess.RiskTexts(p.fileRisks)...)
 	}
-	return assess.RiskTexts(slices.Concat(p.Risks, p.fileRisks))
+	return assess.RiskTexts(slices.DeleteFunc(slices.Concat(p.Risks, p.fileRisks), p.listsAsCost))
+}
+
+// listsAsCost reports whether the risk comes from a change of p.Assessment, whose report names it already.
+func (p *Plan) listsAsCost(risk assess.Risk) bool {
+	if p.Assessment == nil {
+		return false
+	}
+	change := p.Assessment.Plan.Change(risk.File)
+	return change != nil && change.Lossy()
 }
 
 // Warnings describes the risks of a prepared job that need no consent, because every start of the kubelet has them.

@@ -39,7 +39,7 @@ func (j *Job) checkPlanSurvivesStop(ctx context.Context) error {
 	}
 	deadline := time.Now().Add(settleTimeout)
 	for {
-		now, err := j.Replan(ctx)
+		now, err := j.planAgain(ctx)
 		if err != nil || now.onceStopped == nil {
 			return err
 		}

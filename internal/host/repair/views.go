@@ -14,8 +14,15 @@ import (
 type Request struct {
 	Where           host.Options
 	AllowLoss, Boot bool
+	// Reseal is set if the user wants to keep the content of the named files.
+	Reseal bool
 	// Flags returns the flags with which a suggested command reads the node that where describes. It may be nil.
 	Flags func(where host.Options) string
+	// Dir is set if the user has named the directory of one node, or files in it. Suggested commands then do the same.
+	Dir *assess.NamedDir
+
+	// files are the base names of the only state files that the plan for a node may change. Without any, it may change all.
+	files []string
 }
 
 // Changes are what the user's flags describe, but the node does not have yet. Files that are meant for such a change are not

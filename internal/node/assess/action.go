@@ -83,6 +83,8 @@ type Action struct {
 	fixLine, where string
 	// runsOnNode is set if fixLine runs in the node's own file system, and not beside a mount of it.
 	runsOnNode bool
+	// withoutSudo is set if fixLine works on the user's own files.
+	withoutSudo bool
 	// cost warns of pods that have to go for good. note is anything else to know before taking the action.
 	cost, note string
 }

@@ -147,7 +147,7 @@ func (cmd commands) versionAsked(release string) string {
 // if ckpt reads a copy of the files, or if needsNode says that the fix needs to see the live node.
 func (cmd commands) fix(flags string, needsNode bool) Action {
 	if runsHere := !cmd.isCopy() && !needsNode; runsHere {
-		a := Action{Kind: RunFix, fixLine: "ckpt fix" + cmd.Flags + flags, runsOnNode: cmd.isOnNode()}
+		a := Action{Kind: RunFix, fixLine: "ckpt fix" + cmd.Flags + flags, runsOnNode: cmd.isOnNode(), withoutSudo: cmd.withoutSudo}
 		return a.completedBy(cmd.commandHere)
 	}
 	a := Action{Kind: RunFix, fixLine: "ckpt fix" + cmd.PortableFlags + flags, runsOnNode: true}
@@ -161,6 +161,9 @@ func (cmd commands) fix(flags string, needsNode bool) Action {
 // fixLine. addPodList returns a command line with the list of pods added, if there is one.
 func (a Action) completedBy(addPodList func(command string) string) Action {
 	a.Command, a.Run = addPodList(a.fixLine), addPodList("sudo "+a.fixLine)
+	if a.withoutSudo {
+		a.Run = a.Command
+	}
 	a.Text = a.where + a.Run
 	return a
 }

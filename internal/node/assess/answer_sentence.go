@@ -79,6 +79,8 @@ func (an answerer) goodSentence(basis Basis) string {
 	switch {
 	case an.File != "" && n.Only == "" && !an.Start.Reads(an.File):
 		return " will not read " + an.File + with + "."
+	case an.File != "" && an.beforeDeletion().IsMissing(an.File):
+		return " does not need " + an.File + with + ", which does not exist."
 	case an.File != "":
 		return " will accept " + an.File + with + "."
 	case n.Only != "":

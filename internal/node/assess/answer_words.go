@@ -8,6 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // Wording is an answer in English. It is for people, and may change.
@@ -217,11 +218,28 @@ func (an answerer) wordUnknown(g *gap.Gap) Wording {
 		w.Next = an.command.verify() + " --config FILE"
 	case an.nodeShowsMore() && g.Part != gap.Model: // asking on the node cannot close a gap in ckpt's own model
 		w.Next = an.command.verifyOnNode()
+		w.Notes = []string{"on the node, ckpt can also see " + an.whatNodeAdds()}
 	}
 	if an.Node.FilesOnlyGap() != nil && an.Node.AllFilesIntact() {
-		w.Notes = []string{"the state files that were found are intact"}
+		w.Notes = append(w.Notes, "the state files that were found are intact")
 	}
 	return w
+}
+
+// whatNodeAdds names the evidence that a copy lacks, and that its node has.
+func (an answerer) whatNodeAdds() string {
+	gaps := an.Node.Gaps
+	var parts []string
+	if gaps.Has(gap.Config) {
+		parts = append(parts, "the kubelet's configuration")
+	}
+	if gaps.Has(gap.Machine) || gaps.Has(gap.Cores) || gaps.Has(gap.Memory) {
+		parts = append(parts, "the hardware")
+	}
+	if gaps.Has(gap.Cgroups) || gaps.Has(gap.Pods) {
+		return words.And(append(parts, "the resources of the running containers")...)
+	}
+	return words.And(append(parts, "what the container runtime and the kubelet report")...)
 }
 
 // notesOnPlannedChange returns the notes of a good outcome: on flags that override a --set change, and on what a planned

@@ -70,7 +70,7 @@ func (e evidence) missingEvidence() *gap.Gap {
 	if g := e.possibleDeletionGap(); g != nil {
 		return g
 	}
-	if e.File == "" {
+	if e.asksAboutFile(startup.DeviceCheckpoint) {
 		return e.deviceFileGap()
 	}
 	return nil

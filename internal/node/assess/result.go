@@ -148,12 +148,16 @@ func (r *Result) newestAnswerOnBrokenFile() *Answer {
 }
 
 // Covers reports whether the state file at the given path can be judged in the context of the node snap. That needs
-// three things: the snapshot has the file, the kubelet uses this very path, and its configuration or release is known.
+// three things: the snapshot has the file or knows that it is missing, the kubelet uses this very path, and its configuration
+// or release is known.
 func Covers(snap *node.Snapshot, file string) bool {
-	_, found := snap.Files[path.Base(file)]
+	name := path.Base(file)
+	_, found := snap.Files[name]
+	wasLookedFor := !snap.NoDir && (snap.Only == "" || snap.Only == kubelet.KindOfName(name))
+	isMissing := wasLookedFor && snap.IsMissing(name)
 	used := slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool { return f.Path(snap.RootDir) == file })
 	knowsConfigOrRelease := !snap.Gaps.Has(gap.Config) || !snap.Gaps.Has(gap.Release)
-	return found && used && knowsConfigOrRelease
+	return (found || isMissing) && used && knowsConfigOrRelease
 }
 
 // UncheckedRejections returns the reasons for which the simulated releases can reject a pod, and which ckpt does not

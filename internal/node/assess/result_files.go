@@ -56,3 +56,21 @@ func VerifyCommand(r *Result) string {
 	}
 	return r.mainChecker().command.verify()
 }
+
+// OutcomeOfFiles returns the worst outcome of the named state files on the node of r.
+func OutcomeOfFiles(r *Result, files []string) (Outcome, error) {
+	worst := Good
+	if r.Outcome == Good { // it may be so only because the user has accepted a loss
+		return worst, nil
+	}
+	for _, file := range files {
+		question := r.Options
+		question.File = file
+		ofFile, err := AtNextStart(r.Snapshot, question)
+		if err != nil {
+			return Unknown, err
+		}
+		worst = Worse(worst, ofFile.Outcome)
+	}
+	return worst, nil
+}

@@ -16,11 +16,14 @@ import (
 
 // FixOptions say how far ckpt fix may go.
 type FixOptions struct {
-	Flags, PodList string // see Options
+	Flags, PodList string    // see Options
+	Dir            *NamedDir // see Options
 	// AllowLoss is the flag --allow-loss: the user accepts changes that take something from pods.
 	AllowLoss bool
 	// Boot limits the changes to those without which the kubelet does not start.
 	Boot bool
+	// Files are the base names of the only state files that may change. Without any, all may.
+	Files []string
 }
 
 // Fix is what ckpt fix would do on a node.
@@ -42,12 +45,20 @@ type Fix struct {
 // start, or it frees unused entries to make room for pods. A harmless one, such as rebuilding a missing file, stays if it
 // may protect running pods. But --boot keeps none, because it is limited to the changes that are needed.
 func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, error) {
-	before, err := Node(ctx, snap, Options{Flags: o.Flags, PodList: o.PodList})
+	question := Options{Flags: o.Flags, PodList: o.PodList, Dir: o.Dir}
+	if len(o.Files) == 1 {
+		question.File = o.Files[0]
+	}
+	before, err := Node(ctx, snap, question)
 	if err != nil {
 		return nil, err
 	}
 	plan, err := fullPlan(ctx, before, o)
 	if err != nil {
+		return nil, err
+	}
+	isAskedFor := func(c remedy.Change) bool { return o.Files == nil || slices.Contains(o.Files, c.File) }
+	if err := remedy.KeepChanges(&plan, isAskedFor); err != nil {
 		return nil, err
 	}
 	if !o.AllowLoss {
@@ -202,19 +213,17 @@ func (f *Fix) Undecided() error {
 // Costs returns sentences that say how a change affects running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainChecker().costsOf(c) }
 
-// NotesOnRefusal returns the notes that ckpt fix prints when it refuses its own plan in favour of other advice, such as
-// bringing CPUs back online. For an operator who cannot follow that advice, they say what pods lose if only the files are
-// repaired, and which command accepts that loss.
+// LossyAlternative is for an operator who cannot follow the advice in favour of which ckpt fix refuses its own plan, such as
+// bringing CPUs back online. It returns the command that repairs only the files, and what pods lose by that.
 //
-// It returns nil if the advice is already ckpt fix --allow-loss, if the fix does not let the kubelet start, or if it
+// It returns "" if the advice is already ckpt fix --allow-loss, if the fix does not let the kubelet start, or if it
 // costs pods nothing.
-func (f *Fix) NotesOnRefusal() (notes []string) {
+func LossyAlternative(f *Fix) (command string, costs []string) {
 	advice := f.Before.Main
 	acceptsLoss := slices.ContainsFunc(advice.Actions, func(a Action) bool { return a.AllowLoss })
 	if !advice.Stops || !f.Plan.After.Starts || acceptsLoss {
-		return nil
+		return "", nil
 	}
-	var costs []string
 	for _, c := range f.Plan.Changes {
 		if c.Lossy() {
 			costs = addOnce(costs, f.Costs(&c)...)
@@ -223,16 +232,23 @@ func (f *Fix) NotesOnRefusal() (notes []string) {
 	rejections, _ := f.Readmission()
 	costs = addOnce(costs, rejections...)
 	if costs == nil {
-		return nil
+		return "", nil
 	}
-	for _, cost := range costs {
-		if !slices.Contains(advice.Causes, cost) {
-			notes = append(notes, "if you repair the files without the other steps above, "+cost)
-		}
+	ch := f.Before.mainChecker()
+	if ch.canFixNamedDir() {
+		ch = newChecker(ch.inNamedDir(ch.Dir.Path))
 	}
 	var noParticularProblem problem.Problem
-	lossyFix := f.Before.mainChecker().fixAction(noParticularProblem).allowingLoss()
-	return append(notes, introduced("to skip the other steps, and accept the harm to pods", lossyFix))
+	return ch.fixAction(noParticularProblem).allowingLoss().Text, costs
+}
+
+// NotesOnRefusal returns the [LossyAlternative] as notes, or nil if there is none. It stays for existing callers.
+func (f *Fix) NotesOnRefusal() []string {
+	command, costs := LossyAlternative(f)
+	if command == "" {
+		return nil
+	}
+	return append(costs, "to repair only the files, and accept this impact: "+command)
 }
 
 // OfflineCPUNotes returns notes on what pods lose if only ckpt fix is run. It is the earlier name of

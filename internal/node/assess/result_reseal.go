@@ -64,11 +64,15 @@ func AdviceToKeepEdit(snap *node.Snapshot, o Options) string {
 // noteReseal mentions ckpt fix --reseal for the files with which it works. The normal repair would discard a deliberate edit,
 // and so would a kubelet that reads the file's other half.
 func (r *Result) noteReseal() {
+	command, root := r.mainChecker().command, ""
+	if command.canFixNamedDir() { // the edit was made in that directory
+		command, root = commands{command.inNamedDir()}, command.Dir.Path
+	}
 	var paths string
 	var isRisky bool
 	for _, f := range kubelet.Files() {
 		if risks, works := r.tryReseal(f); works {
-			paths += " " + termtext.ShellPath(f.Path(r.Snapshot.RootDir))
+			paths += " " + termtext.ShellPath(path.Join(root, f.Path(r.Snapshot.RootDir)))
 			isRisky = isRisky || len(risks) > 0
 		}
 	}
@@ -79,7 +83,6 @@ func (r *Result) noteReseal() {
 	if isRisky {
 		intro, args = "to keep your own edit, at a risk to running pods, run: ", " --reseal --allow-loss"+paths
 	}
-	command := r.mainChecker().command
 	if len(r.Snapshot.Releases) == 1 { // ckpt fix takes only one release
 		args += " --kubelet " + command.versionAsked(r.Snapshot.Releases[0])
 	}

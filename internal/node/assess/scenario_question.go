@@ -7,6 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // Options say what exactly is asked about a node, and how suggested commands have to be written to reach it.
@@ -23,6 +24,8 @@ type Options struct {
 	// Copied is set if ckpt reads a copy of the node, so that ckpt fix has to be run elsewhere. Several is set if the
 	// node is one of many. Commands are then printed without "on the node".
 	Copied, Several bool
+	// Dir is set if the user has named a directory with the node's files, or a file in it.
+	Dir *NamedDir
 	// LastResort adds the deletion of a refused file as the last item of [Advice.Instead], as deprecated callers expect.
 	LastResort bool
 	// Flags are the flags with which another command finds this node, with a space before each. PortableFlags are those
@@ -38,6 +41,37 @@ type Options struct {
 	// endsFix is set for the answer with which ckpt fix ends. The user has just decided about its losses, and the kubelet
 	// may already have started, so that answer offers no way to avoid them.
 	endsFix bool
+	// withoutSudo is set if ckpt fix needs no more rights than the current command has.
+	withoutSudo bool
+}
+
+// NamedDir says how to run ckpt fix on a node's directory that the user has given as a PATH.
+type NamedDir struct {
+	// Path is the node's root directory. File is the path of the state file that is asked about, or "".
+	Path, File string
+	// Flags are like Options.Flags, but without --root.
+	Flags string
+	Sudo  bool
+}
+
+// inNamedDir returns the scenario with commands that work on the directory that the user has named, and not on the node that
+// it was copied from. The commands get the given PATH arguments.
+//
+// The caller must have checked canFixNamedDir.
+func (s *Scenario) inNamedDir(paths ...string) *Scenario {
+	here := *s
+	here.Copied, here.withoutSudo = false, !s.Dir.Sudo
+	here.Flags = s.Dir.Flags
+	for _, path := range paths {
+		here.Flags += " " + termtext.ShellPath(path)
+	}
+	here.cache = scenarioCache{startProblems: s.cache.startProblems, pods: s.cache.pods}
+	return &here
+}
+
+// canFixNamedDir reports whether the user has named a directory that is neither a running system nor a report about one.
+func (s *Scenario) canFixNamedDir() bool {
+	return s.Dir != nil && !s.Node.Live && !s.Node.Collected && !s.Node.SOS
 }
 
 // isCopy reports whether ckpt reads a copy of the node's files, or one of several nodes, so that commands must be

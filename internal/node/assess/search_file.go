@@ -11,6 +11,11 @@ import (
 func solveFor(ch checker) solution {
 	whole := ch.wholeNode()
 	out := newSearch(whole).solve()
+	if path := pathToFix(ch, newChecker(whole), out); path != "" {
+		if here := newSearch(whole.inNamedDir(path)).solve(); here.isOnlyFix() {
+			out = here
+		}
+	}
 	if ch.File == "" {
 		return out
 	}
@@ -32,4 +37,28 @@ func solveFor(ch checker) solution {
 func concernsAskedFile(ch checker, p Problem) bool {
 	isSame := func(own problem.Problem) bool { return own.Code == p.Code && own.Field == p.Field && own.Arg == p.Arg }
 	return p.File == ch.File || (p.File == "" && slices.ContainsFunc(ch.problems(), isSame))
+}
+
+// pathToFix returns the PATH with which ckpt fix repairs the copy that the user has named, or "" if the solution is for the node
+// itself. That is so if it has further steps, such as a drain, or needs evidence that the copy lacks.
+func pathToFix(asked, whole checker, out solution) string {
+	if !whole.canFixNamedDir() || !out.isOnlyFix() || whole.fixPlan() == nil {
+		return ""
+	}
+	hasEvidence := whole.blockingGap() == nil && whole.Node.Kubelet.Minor() != ""
+	needsEvidence := slices.ContainsFunc(out.problems, func(p Problem) bool { return !whole.onlyRestores(p.Problem) })
+	changesOnlyAskedFile := len(whole.Plan.Changes) == 1 && whole.Plan.Changes[0].File == asked.File
+	switch {
+	case needsEvidence && !hasEvidence:
+		return ""
+	case changesOnlyAskedFile:
+		return whole.Dir.File
+	}
+	return whole.Dir.Path
+}
+
+// isOnlyFix reports whether ckpt fix is the only step, apart from alternatives.
+func (out *solution) isOnlyFix() bool {
+	steps := filter(out.actions, func(a Action) bool { return !a.Instead })
+	return len(steps) == 1 && steps[0].Kind == RunFix
 }

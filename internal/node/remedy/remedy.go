@@ -197,15 +197,23 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 // kubelet starts without it, unless it frees unused entries or protects returning pods. Normally only the optional changes
 // that harm pods are removed. With alsoHarmless, all of them are. Copies of the plan are not affected.
 func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
-	p.Input.Files = maps.Clone(p.Input.Files)
-	kept := make([]Change, 0, len(p.Changes))
-	for _, c := range p.Changes {
+	return KeepChanges(p, func(c Change) bool {
 		// A rebuild counts as harmless even if it is incomplete, since more pods would lose their assignments without it.
 		isHarmless := !c.Lossy() || c.Rebuilds()
 		// A change that frees unused entries always stays, since the kubelet would reject pods without it.
 		isNeeded := stopsAtFile(p.Before, c.File) || Frees(&c) || p.protectsReturningPods(&c)
 		isWorthKeeping := isHarmless && !alsoHarmless
-		if isNeeded || isWorthKeeping {
+		return isNeeded || isWorthKeeping
+	})
+}
+
+// KeepChanges removes the changes that are not wanted from the plan, and simulates the start again. Copies of the plan are
+// not affected.
+func KeepChanges(p *Plan, isWanted func(Change) bool) error {
+	p.Input.Files = maps.Clone(p.Input.Files)
+	kept := make([]Change, 0, len(p.Changes))
+	for _, c := range p.Changes {
+		if isWanted(c) {
 			kept = append(kept, c)
 			continue
 		}
