@@ -4,6 +4,7 @@ package main
 
 import (
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -94,5 +95,14 @@ func TestEditYAML(t *testing.T) {
 		if got, err := editYAML([]byte(before), step); err != nil || string(got) != want {
 			t.Errorf("%+v: got %q, %v; want %q", step, got, err, want)
 		}
+	}
+}
+
+func TestADoubtThatThePodsEndExcusesNoHarm(t *testing.T) {
+	doubts := strings.Replace(fixesWithPods, `"actions"`, `"costs":["unknown"],"actions"`, 1)
+	said := answers{advised: answerOf(t, 1, doubts), withPods: answerOf(t, 1, fixesWithPods), repair: &repair{}}
+	r := recording{Steps: said.advised.steps(), Fix: []string{podsFlag}, Outcome: started(podMoved, "a")}
+	if got, _ := r.verdicts(said); got.class != harmfulFix {
+		t.Errorf("got %v", got)
 	}
 }

@@ -160,6 +160,9 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 		announced = append(announced, fix.namedInResealPlan(r.Outcome.Harms)...)
 	}
 	named, hasUnnamedCost := said.advised.costs()
+	if slices.Contains(r.Fix, podsFlag) { // a doubt that the list of pods ends excuses nothing
+		_, hasUnnamedCost = said.withPods.costs()
+	}
 	o := r.outcomeBeyondWarnings(said.alone, said.advised, fix.after)
 	missed := o.unannounced(slices.Concat(announced, named, r.NamedLater, r.unavoidable()))
 	wrong := harmfulFix
