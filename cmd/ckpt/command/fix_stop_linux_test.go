@@ -76,6 +76,15 @@ func TestStopForAChangeNeedsConsentToItsRisks(t *testing.T) {
 	}
 }
 
+// Kubelet 1.32 may reject a pod that waits for a resize, which only a list of pods rules out.
+func TestAdviceForAnotherReleaseForeseesTheRefusal(t *testing.T) {
+	damagedNode(t, "active running", func(n *fakenode.Node) { n.Config["featureGates"] = fakenode.GatesOn("DynamicResourceAllocation") })
+	listenAt(t, dir+"device-plugins/kubelet.sock")
+	says(t, "fix --yes --root host --kubelet 1.32", exitBad, "--pods -", "--allow-loss")
+	wantVerbs(t, "")
+	says(t, "verify --root host --kubelet 1.32", exitBad, "| sudo ckpt fix --root host --kubelet 1.32 --pods -")
+}
+
 func TestStopForAChangeNeedsAUnitThatCanStart(t *testing.T) {
 	damagedNode(t, "active running\nNeedDaemonReload=yes", nil)
 	const fix, reload = "fix --yes --root host --config /new.yaml", "sudo systemctl daemon-reload"

@@ -145,7 +145,7 @@ func (j *Job) checkWritesCanBeMade(ctx context.Context) error {
 // riskyRestartError returns the error that refuses to restart a running kubelet, with advice on how to go on.
 func (p *Plan) riskyRestartError() error {
 	refusal := "nothing was changed: the kubelet is running, and ckpt cannot confirm that a restart is safe for its pods"
-	if p.describesWholeNode() { // otherwise Impact gives the cause
+	if p.describesWholeNode() && p.Outlook == Unsure { // otherwise the plan's impact gives the cause
 		refusal += "\ncause: " + strings.Join(p.after.Main.Clauses, ", and ")
 	}
 	return fmt.Errorf("%s\n%s\nto restart the kubelet anyway, add --allow-loss", refusal, riskyRestartAdvice(p.after))

@@ -80,14 +80,15 @@ func (out *solution) addDoubtAboutStart(t *trial, needsConsent bool) {
 	}
 }
 
-// fixRisksRunningPods reports whether the plan's ckpt fix starts or restarts a kubelet that may harm running pods. It is
-// false if the files are for another release, because ckpt fix then leaves the kubelet stopped.
+// fixRisksRunningPods reports whether the plan's ckpt fix starts or restarts a kubelet that may harm running pods. If the
+// files are for another release, ckpt fix starts nothing. But it stops a working kubelet's service only on the same conditions.
 //
 // A restart has to be proven safe, so any missing evidence makes it risky. Starting a stopped kubelet is risky only if
 // pods are seen running, and ckpt predicts harm or has a specific doubt about their admission or eviction.
 func (t *trial) fixRisksRunningPods() bool {
 	after := t.fixed
-	if isOtherRelease(after.Node, after.Start.Release) {
+	stopsWorkingService := after.Node.Kubelet.Running && after.Node.Service != ""
+	if isOtherRelease(after.Node, after.Start.Release) && !stopsWorkingService {
 		return false
 	}
 	if after.Node.Kubelet.Running {
