@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/afero"
 
 	"github.com/kubeckpt/ckpt/checkpoint/checkpointtest"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 func syncPath(disk afero.Fs, path string) error {
@@ -148,7 +149,7 @@ func TestTheSmallestSampleFindsALateSync(t *testing.T) {
 		}
 		return err
 	}
-	for bug, work := range map[string]func(disk afero.Fs, others func(afero.Fs) error) error{
+	for bug, work := range effort.FewOf(1, map[string]func(disk afero.Fs, others func(afero.Fs) error) error{
 		"the file is synced after its rename": func(disk afero.Fs, others func(afero.Fs) error) error {
 			return errors.Join(write(disk, "/tmp", "new"), others(disk), disk.Rename("/tmp", "/state"), syncPath(disk, "/state"))
 		},
@@ -165,7 +166,7 @@ func TestTheSmallestSampleFindsALateSync(t *testing.T) {
 			return errors.Join(others(disk), write(disk, "/d/new", ""), write(disk, "/tmp", "/d/new"), syncPath(disk, "/tmp"),
 				disk.Rename("/tmp", "/state"), syncPath(disk, "/d"))
 		},
-	} {
+	}) {
 		others := writeUnsynced(12, []byte("cdi"))
 		if _, err := checkpointtest.Crashes(prepare, func(disk afero.Fs) error { return work(disk, others) }, check); err == nil {
 			t.Errorf("Crashes misses that %s", bug)

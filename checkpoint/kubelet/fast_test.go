@@ -94,7 +94,7 @@ func TestSmallChanges(t *testing.T) {
 	}
 	rnd := rand.New(rand.NewPCG(1, 2))
 	taken := 0
-	n := effort.Times(500)
+	n := effort.Cases(500, 15)
 	for range n {
 		i := rnd.IntN(len(small))
 		if agree(t, small[i].File, mutate(rnd, blobs[i], blobs[rnd.IntN(len(blobs))]), Options{Kind: small[i].Kind}) {

@@ -5,11 +5,13 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // FuzzJudge holds whatever comes to the promises of Judge.
 func FuzzJudge(f *testing.F) {
-	for _, g := range goldens(f) {
+	for _, g := range effort.Some(goldens(f)) {
 		if b := g.read(f); len(b) < 4<<10 {
 			f.Add(b, string(g.Kind))
 		}

@@ -48,7 +48,7 @@ func withOldClaims(drained bool) func(*fakenode.Node) {
 
 func TestAdvice(t *testing.T) {
 	const inDefaults, turnOn = "in /etc/default/kubelet correct or remove", "under featureGates set DynamicResourceAllocation: true\n"
-	for _, test := range effort.Few(8, []struct {
+	for _, test := range effort.Few(4, []struct {
 		fakenode.Situation
 		code int
 		want string
@@ -202,8 +202,8 @@ func TestMisspeltFieldIsNamedBeforeLoss(t *testing.T) {
 // No file on the node has a refused setting, and nobody is told to put it there.
 func TestRefusedSettingIsCorrectedInTheQuestion(t *testing.T) {
 	dir := fakenode.Situation{Make: withExtraArgs("")}.Tree(t, runCkpt)
-	for _, setting := range []string{"cpuManagerPolicy=foo", "cpu-manager-policy=foo", "reservedSystemCPUs=x", "featureGates.Foo=true", "feature-gates=Foo=true",
-		"kubeReserved.memory=x", "systemReserved.memory=999Gi", "cpuManagerPolicyOptions.foo=true", "max-pods=x", "maxPods=x"} {
+	for _, setting := range effort.Few(1, []string{"cpuManagerPolicy=foo", "cpu-manager-policy=foo", "reservedSystemCPUs=x", "featureGates.Foo=true", "feature-gates=Foo=true",
+		"kubeReserved.memory=x", "systemReserved.memory=999Gi", "cpuManagerPolicyOptions.foo=true", "max-pods=x", "maxPods=x"}) {
 		code, out, errs := run(0, nil, "verify", "--root", dir, "--set", setting)
 		if code != exitBad || !strings.Contains(out, "\n  fix    correct or leave out --set "+setting+"\n") {
 			t.Errorf("%s: exit code %d: %s%s", setting, code, out, errs)

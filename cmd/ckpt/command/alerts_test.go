@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -25,6 +26,7 @@ type alertCase struct {
 
 // Prometheus evaluates the rules in deploy on the metrics that ckpt prints.
 func TestAlerts(t *testing.T) {
+	effort.Long(t)
 	if _, err := exec.LookPath("promtool"); err != nil {
 		t.Skip("needs promtool")
 	}

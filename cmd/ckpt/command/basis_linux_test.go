@@ -18,7 +18,7 @@ func TestAnswerNamesItsBasis(t *testing.T) {
 		assess.ByRunningKubelet: ", and running pods keep their CPUs, memory and devices.\n",
 		assess.BySimulation:     ", judging by the state files and resource settings. Running pods keep their CPUs, memory and devices.\n",
 	}
-	for _, test := range effort.Few(2, []struct {
+	for _, test := range effort.Few(1, []struct {
 		title, args, edited string
 		exited, copied      bool
 		want                assess.Basis

@@ -39,7 +39,7 @@ func TestBoot(t *testing.T) {
 			t.Errorf("no situation is called %q", title)
 		}
 	}
-	for _, s := range effort.Some(situations) {
+	for _, s := range effort.Few(6, situations) {
 		n := newFakeNode(t)
 		s.Make(n)
 		afterBoot(n)
@@ -69,7 +69,7 @@ func TestBoot(t *testing.T) {
 			t.Errorf("%s: left to a person: %t, want %t\n%s", s.Title, left, want, said)
 		}
 	}
-	if healed < 35/effort.Every(1) {
+	if healed == 0 || !effort.Quick() && healed < 35 {
 		t.Errorf("only %d nodes are healed", healed)
 	}
 }
@@ -115,14 +115,14 @@ func TestBootOnlyAfterBoot(t *testing.T) {
 
 // An entry in the log does not prove that --boot was the last to write the file.
 func TestBootChangesNewerFileOnlyIfItsOwn(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range effort.Few(1, []struct {
 		name, firstFix, appended string
 		changes                  bool
 	}{
 		{"a fix at boot", "--boot", "", true},
 		{"a manual fix", "--yes", "", false},
 		{"a fix at boot and another write", "--boot", "\n", false},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			n, dir := newFakeNode(t), t.TempDir()
 			good := string(n.Files[fakenode.CPUFile])

@@ -147,7 +147,7 @@ func TestClaims(t *testing.T) {
 // These leave no trace in dra_manager_state.
 func TestWhatOnlyTheDriverShows(t *testing.T) {
 	const usualDir = "/var/lib/kubelet"
-	for name, tt := range map[string]struct {
+	for name, tt := range effort.FewOf(2, map[string]struct {
 		change  func(t *testing.T, n *fakenode.Node, dir string)
 		finding string
 	}{
@@ -158,7 +158,7 @@ func TestWhatOnlyTheDriverShows(t *testing.T) {
 			n.Others["etc/systemd/system/kubelet.service"] = "[Service]\nExecStart=/usr/bin/kubelet --root-dir=/data --config=" + usualDir + "/config.yaml\n"
 			listenAt(t, dir+usualDir+"/plugins_registry/gpu.example.com-reg.sock")
 		}, "claim-driver-unwatched"},
-	} {
+	}) {
 		n, dir := newFakeNode(t), socketDir(t)
 		addClaim(n)
 		tt.change(t, n, dir)

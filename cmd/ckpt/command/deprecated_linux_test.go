@@ -5,17 +5,19 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // The deprecated commands write only while the kubelet is down, and never stop or start it.
 func TestDeprecatedBesideKubelet(t *testing.T) {
 	const file = dir + "cpu_manager_state"
-	for _, line := range []string{
+	for _, line := range effort.Few(1, []string{
 		"repair --in-place " + file,
 		"migrate --kubelet 1.37 --in-place " + dir,
 		"migrate --kubelet 1.37 -o " + file + " copy",
 		"adopt --kubelet 1.36 --in-place --root host --machine grown",
-	} {
+	}) {
 		for state, want := range map[string]int{"listens": exitUndecided, "listens, file is a link": exitUndecided,
 			"active running": exitUndecided, "activating auto-restart": exitUndecided, "failed failed": exitGood} {
 			t.Run(strings.Fields(line)[0]+" "+state, func(t *testing.T) {

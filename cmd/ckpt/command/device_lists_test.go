@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -32,6 +33,7 @@ func nodeWithShares(t *testing.T, pod string, assigned, registered []string) (ro
 }
 
 func TestLongListsOfDevicesAreShortened(t *testing.T) {
+	effort.Long(t)
 	ids := gpuShares(2002)
 	root, file := nodeWithShares(t, fakenode.CachePod, ids[:2000], ids[:2001])
 	_, lastReplaced := nodeWithShares(t, fakenode.CachePod, slices.Concat(ids[:1999], ids[2000:2001]), ids[:2001])

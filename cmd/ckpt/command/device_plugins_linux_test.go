@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -106,7 +107,7 @@ func TestWhichSocketsAreDevicePlugins(t *testing.T) {
 		return func(t *testing.T, socket string) { serveGRPC(t, socket, protoField(1, []byte(kind))) }
 	}
 	refuses := func(t *testing.T, socket string) { listenAt(t, socket).Close() }
-	for title, c := range map[string]struct {
+	for title, c := range effort.FewOf(2, map[string]struct {
 		socket      string
 		plugin      func(t *testing.T, socket string)
 		kubeletRuns bool
@@ -120,7 +121,7 @@ func TestWhichSocketsAreDevicePlugins(t *testing.T) {
 		"leftover in the registry": {registry + "old.sock", refuses, true, exitGood},
 		"stopped, in the registry": {registry + "old.sock", refuses, false, exitUndecided},
 		"stopped storage driver":   {registry + "ebs.csi.aws.com-reg.sock", refuses, false, exitGood},
-	} {
+	}) {
 		for _, way := range []string{"missing", "blank"} {
 			t.Run(title+"/"+way, func(t *testing.T) {
 				n := newPodNode(t, podNeeds{extended: oneGPU})

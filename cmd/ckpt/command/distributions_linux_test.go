@@ -89,7 +89,7 @@ func TestDistributions(t *testing.T) {
 	wrongChecksum := func(n *fakenode.Node) { n.ReplaceText(fakenode.CPUFile, "worker", "worked") }
 	truncated := func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = n.Files[fakenode.CPUFile][:40] }
 	moreMemory := "--set kubeReserved.memory=2972Mi --set reservedMemory=[{numaNode:_0,limits:_{memory:_3Gi}}]"
-	for name, tt := range effort.FewOf(6, map[string]struct {
+	for name, tt := range effort.FewOf(3, map[string]struct {
 		changes []nodeChange
 		flags   string
 		code    int

@@ -37,7 +37,7 @@ func indentAndSort(t *testing.T, text string) string {
 func TestPlanNamesTheEditThatItDrops(t *testing.T) {
 	file := editedCopy(t, twoHalves, editOfOlderHalf...)
 	edited := contentOf(t, file)
-	for name, text := range effort.FewOf(2, map[string]string{
+	for name, text := range effort.FewOf(1, map[string]string{
 		"no other damage": edited,
 		"byte order mark": "\ufeff" + edited,
 		"extra comma":     strings.Replace(edited, `"2-3"`, `"2-3",`, 1),
@@ -77,7 +77,7 @@ func TestPlanSummarisesManyChanges(t *testing.T) {
 }
 
 func TestEditWithOtherTools(t *testing.T) {
-	for _, edit := range [][]string{editOfOlderHalf, editOfNewerHalf} {
+	for _, edit := range effort.Few(1, [][]string{editOfOlderHalf, editOfNewerHalf}) {
 		file := editedCopy(t, twoHalves, edit...)
 		indented := indentAndSort(t, contentOf(t, file))
 		setContent(t, file, indented)

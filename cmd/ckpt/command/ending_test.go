@@ -143,7 +143,7 @@ func TestEndingCommandsOnFakeNodes(t *testing.T) {
 	for workload := range workloads {
 		podsFiles = append(podsFiles, writeWorkload(t, workload))
 	}
-	for _, s := range effort.Few(2, fakenode.Situations) {
+	for _, s := range effort.Few(1, fakenode.Situations) {
 		t.Run(s.Title, func(t *testing.T) {
 			t.Parallel()
 			args := s.CommandLine(s.Tree(t, runCkpt), "verify")
@@ -179,10 +179,10 @@ func TestEndingCommandsOnRecordings(t *testing.T) {
 }
 
 func TestEndingCommandsAreOnlyForPodsThatComeBack(t *testing.T) {
-	for fault, change := range map[string]func(*fakenode.Node){
+	for fault, change := range effort.FewOf(1, map[string]func(*fakenode.Node){
 		"shared CPUs": fakenode.AssignCPUsTwice,
 		"lost claims": func(n *fakenode.Node) { delete(n.Files, "dra_manager_state") },
-	} {
+	}) {
 		dir := fakenode.Situation{Make: change}.Tree(t, runCkpt)
 		for workload := range workloads {
 			ended := checkEndingCommands(t, []string{"verify", "--root", dir}, writeWorkload(t, workload))

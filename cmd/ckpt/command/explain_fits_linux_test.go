@@ -48,7 +48,7 @@ func TestFitsAdvisesMovingPodsOnlyIfThatHelps(t *testing.T) {
 	withGPUs, pluginStopped, kubeletStopped := gpuNode(t), gpuNode(t), gpuNode(t)
 	serveGPUs(t, withGPUs, 8)
 	serveGPUs(t, pluginStopped, 0)
-	for _, c := range []struct{ title, dir, question, next string }{
+	for _, c := range effort.Few(2, []struct{ title, dir, question, next string }{
 		{"all CPUs that are not reserved", healthy, "cpu=14,memory=1Gi", move},
 		{"one CPU more", healthy, "cpu=15,memory=1Gi", changeRequest},
 		{"a whole NUMA node", healthy, "cpu=8,memory=1Gi" + single, move},
@@ -64,7 +64,7 @@ func TestFitsAdvisesMovingPodsOnlyIfThatHelps(t *testing.T) {
 		{"more devices than the node has", withGPUs, gpus + "=9", changeRequest},
 		{"no healthy device", pluginStopped, gpus + "=1", "check the device plugin for " + gpuResource},
 		{"devices on unknown NUMA nodes", kubeletStopped, gpus + "=6" + single, changeRequest},
-	} {
+	}) {
 		code, out, errs := runCkpt(slices.Concat([]string{"explain", "--root", c.dir, "--fits"}, strings.Fields(c.question))...)
 		if code != exitBad || !strings.Contains(out, "\n  next   "+c.next) {
 			t.Errorf("%s: exit code %d, want a rejection with the step %q:\n%s", c.title, code, c.next, out+errs)

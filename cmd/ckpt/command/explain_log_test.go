@@ -11,6 +11,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -105,7 +106,7 @@ func TestExplainLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	const says = "the kubelet did not start: cpu_manager_state is empty or truncated."
-	for name, c := range map[string]struct {
+	for name, c := range effort.FewOf(3, map[string]struct {
 		text, args  string
 		code        int
 		want, never []string
@@ -148,7 +149,7 @@ func TestExplainLog(t *testing.T) {
 		"truncated, prompted": {"$ cat cpu_manager_state\n" + truncated + "\n$ ", "explain -", exitUndecided, []string{"only the start of a state file (CPU manager state)", "8,10,12"}, nil},
 		"truncated, as JSON":  {truncated, "explain - -o json", exitUndecided, []string{`"readable"`, "8,10,12"}, nil},
 		"a reserved CPU":      {"", "explain --cpu 0 --root " + healthy, exitGood, []string{"strict-cpu-reservation"}, nil},
-	} {
+	}) {
 		code, got := runWithInput(c.text, strings.Fields(c.args)...)
 		if code != c.code {
 			t.Errorf("%s: exit %d, want %d\n%s", name, code, c.code, got)

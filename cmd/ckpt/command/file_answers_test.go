@@ -14,7 +14,7 @@ import (
 )
 
 // recordedStateFiles returns the content of the files that real kubelets wrote, and of the edited ones, by path. The quick
-// run takes two of each kind.
+// run takes two small ones of each kind.
 func recordedStateFiles(t *testing.T) map[string][]byte {
 	t.Helper()
 	files := map[string][]byte{}
@@ -26,6 +26,9 @@ func recordedStateFiles(t *testing.T) map[string][]byte {
 		paths, err := filepath.Glob("../../../testdata/" + pattern)
 		if err != nil || len(paths) == 0 {
 			t.Fatalf("no files match %s: %v", pattern, err)
+		}
+		if effort.Quick() { // the search for damage is slow in large files
+			paths = slices.DeleteFunc(paths, func(path string) bool { return len(contentOf(t, path)) > 500 })
 		}
 		for _, path := range effort.Few(2, paths) {
 			files[path], err = os.ReadFile(path)
@@ -100,7 +103,7 @@ func TestEveryFileAnswerHasCauseAndNextStep(t *testing.T) {
 	codes := map[string]int{"good": exitGood, "bad": exitBad, "unknown": exitUndecided}
 	firstLines := regexp.MustCompile(`(?m)^\S`)
 	for _, kind := range kindNames() {
-		for _, flags := range []string{"", "--kubelet 1.36 --strict"} {
+		for _, flags := range effort.Few(1, []string{"", "--kubelet 1.36 --strict"}) {
 			args := append([]string{"verify", "--kind", kind, filepath.Join(dir, kind)}, strings.Fields(flags)...)
 			_, text, errs := run(0, nil, args...)
 			_, table, _ := run(0, nil, append(args, "-o", "tsv")...)
@@ -120,7 +123,7 @@ func TestEveryFileAnswerHasCauseAndNextStep(t *testing.T) {
 // If an answer advises ckpt fix FILE, that command must restore the file.
 func TestAdviceForFileWorks(t *testing.T) {
 	advice := regexp.MustCompile(`(?m)^  fix +to restore the original content.*, run: ckpt (fix .*)$`)
-	for _, test := range []struct {
+	for _, test := range effort.Few(2, []struct {
 		path, old, now string
 		restores       bool
 	}{
@@ -133,7 +136,7 @@ func TestAdviceForFileWorks(t *testing.T) {
 		{"dra/1.35/2claims.json", "claim-1", "claim-7", true},
 		{"allocated/1.35/pod-level.json", "500m", "600m", true},
 		{"cpu/1.29/static-3pods.json", `"checksum":1663840581}`, "", false},
-	} {
+	}) {
 		good, err := os.ReadFile("../../../testdata/kubelets/" + test.path)
 		if err != nil {
 			t.Fatal(err)

@@ -18,7 +18,7 @@ func withOwnSettings(n *fakenode.Node, old, replacement string) {
 
 func TestFlagsThatDisagreeWithTheNodePlanNoStart(t *testing.T) {
 	const settings, machine = "give the kubelet the settings that your flags describe", "change the machine as your flags describe"
-	for flags, step := range effort.FewOf(3, map[string]string{
+	for flags, step := range effort.FewOf(1, map[string]string{
 		"--config /new.yaml":                           settings,
 		"--config /new.yaml " + namedCPUFile:           settings,
 		"--config /new.yaml --only cpu":                settings,
@@ -44,7 +44,7 @@ func TestFlagsThatDisagreeWithTheNodePlanNoStart(t *testing.T) {
 }
 
 func TestFlagsThatAgreeWithTheNodeStillRestart(t *testing.T) {
-	for _, flags := range effort.Few(2, []string{"--config /new.yaml", "--kubelet-flags=--v=4", "--sysfs host/sys", "--only cpu", "--kubelet 1.37",
+	for _, flags := range effort.Few(1, []string{"--config /new.yaml", "--kubelet-flags=--v=4", "--sysfs host/sys", "--only cpu", "--kubelet 1.37",
 		"--gates CPUManagerPolicyAlphaOptions=false"}) {
 		t.Run(flags, func(t *testing.T) {
 			serviceNode(t, "active running", func(n *fakenode.Node) {
@@ -62,7 +62,7 @@ func TestNarrowFixDoesNotStopAKubeletThatAnotherFaultKeepsDown(t *testing.T) {
 		"memory_manager_state": func(n *fakenode.Node) { addBrace(n, fakenode.MemoryFile) },
 		"NodeSwop":             func(n *fakenode.Node) { n.Config["featureGates"] = fakenode.GatesOn("NodeSwop") },
 	}
-	for cause, fault := range faults {
+	for cause, fault := range effort.FewOf(1, faults) {
 		for _, flags := range []string{"--only cpu", namedCPUFile, "--kubelet 1.36 " + namedCPUFile} {
 			t.Run(cause+" "+flags, func(t *testing.T) {
 				serviceNode(t, "active running", func(n *fakenode.Node) {

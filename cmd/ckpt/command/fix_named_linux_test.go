@@ -51,6 +51,7 @@ func editOutPod(n *fakenode.Node) {
 }
 
 func TestAcceptedRiskOfEditDoesNotEndTheRepair(t *testing.T) {
+	effort.Long(t)
 	serviceNode(t, "active running", editOutPod)
 	const reseal = "fix --yes --root host --reseal " + namedCPUFile
 	says(t, "verify --root host", exitBad, "at a risk to running pods", "--reseal --allow-loss")
@@ -68,7 +69,7 @@ func TestAcceptedRiskOfEditDoesNotEndTheRepair(t *testing.T) {
 }
 
 func TestNamedFixAsksAboutOtherFilesBeforeTheStop(t *testing.T) {
-	for _, state := range []string{"active running", "activating auto-restart"} {
+	for _, state := range effort.Few(1, []string{"active running", "activating auto-restart"}) {
 		t.Run(state, func(t *testing.T) {
 			serviceNode(t, state, func(n *fakenode.Node) {
 				fakenode.EditCPUNumber(n)
@@ -94,6 +95,7 @@ func TestNamedFixWritesNothingAfterNewRisk(t *testing.T) {
 }
 
 func TestRiskyUndoSaysSoFirst(t *testing.T) {
+	effort.Long(t)
 	serviceNode(t, "active running", func(n *fakenode.Node) { delete(n.Files, fakenode.CPUFile) })
 	says(t, "fix --yes --root host", exitGood)
 	wantVerbs(t, "stop start")

@@ -3,11 +3,13 @@ package command
 import (
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // A directory is repaired exactly as with --root, and the repair can be undone in the same way.
 func TestFixOfNodeDirectory(t *testing.T) {
-	for _, dir := range []string{"bad", "bad/var/lib/kubelet", "parent"} {
+	for _, dir := range effort.Few(1, []string{"bad", "bad/var/lib/kubelet", "parent"}) {
 		t.Run(dir, func(t *testing.T) {
 			shell(t, "mkdir parent; cp -a bad parent/")
 			_, want, _ := runCkpt("fix", "--dry-run", "--root", "bad")
@@ -33,7 +35,7 @@ func TestFixOfNodeDirectory(t *testing.T) {
 }
 
 func TestFixOfOtherDirectories(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range effort.Few(2, []struct {
 		name, script, args string
 		code               int
 		want               string
@@ -46,7 +48,7 @@ func TestFixOfOtherDirectories(t *testing.T) {
 		{"an archive", "tar cf x.tar bad", "x.tar", 2, "is an archive"},
 		{"an archive in a directory", "mkdir x; tar cf x/x.tar bad", "x", 2, "is in an archive"},
 		{"empty", "mkdir x", "x", 3, `"x"`},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			shell(t, c.script)
 			code, out, errs := runCkpt(strings.Fields("fix --yes " + c.args)...)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/host/repair"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 	"github.com/kubeckpt/ckpt/internal/testkit/testchild"
 )
@@ -60,6 +61,7 @@ func TestFixOutlivesClosedOutput(t *testing.T) {
 }
 
 func TestFixReportsFailedStart(t *testing.T) {
+	effort.Long(t)
 	brokenNode(t)
 	fakeUnit(t, "active running")
 	putScript(t, "on-start", `printf 'LoadState=loaded\nActiveState=failed\nSubState=failed\n' >state`)
@@ -93,6 +95,7 @@ func TestFixJournalHasFailure(t *testing.T) {
 
 // systemd refuses to start a unit that has failed too often, until the unit is reset.
 func TestFixResetsFailedUnit(t *testing.T) {
+	effort.Long(t)
 	brokenNode(t)
 	fakeUnit(t, "failed failed")
 	putScript(t, "on-reset-failed", `echo "$@" >>log`)
@@ -105,7 +108,7 @@ func TestFixResetsFailedUnit(t *testing.T) {
 
 // Without a description of the machine, nothing says what a restart does.
 func TestFixDoesNotRestartIntoTheUnknown(t *testing.T) {
-	for scope, args := range map[string][]string{"node": nil, "file": {"/var/lib/kubelet/" + fakenode.CPUFile}} {
+	for scope, args := range effort.FewOf(1, map[string][]string{"node": nil, "file": {"/var/lib/kubelet/" + fakenode.CPUFile}}) {
 		t.Run(scope, func(t *testing.T) {
 			good := brokenNode(t)
 			fakeUnit(t, "active running")
@@ -154,6 +157,7 @@ func TestFixMaskedWhileRunning(t *testing.T) {
 
 // The unit's --root-dir says which files are the service's; the same flag given to ckpt does not.
 func TestFixRootDir(t *testing.T) {
+	effort.Long(t)
 	good := brokenNode(t)
 	fakeUnit(t, "active running")
 	const file, flags = "host/data/cpu_manager_state", "--config=/var/lib/kubelet/config.yaml --root-dir=/data"

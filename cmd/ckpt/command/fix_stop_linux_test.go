@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -23,8 +24,8 @@ func damagedNode(t *testing.T, state string, change func(*fakenode.Node)) {
 const saysStopped, startCommand = "the kubelet is stopped", "sudo systemctl start kubelet"
 
 func TestFixSaysThatTheKubeletIsStopped(t *testing.T) {
-	for _, flags := range []string{"", "--dry-run", "--only cpu", namedCPUFile, "--config /new.yaml", "--config /new.yaml " + namedCPUFile,
-		"--undo", "--undo -o json", "--undo " + namedCPUFile} {
+	for _, flags := range effort.Few(1, []string{"", "--dry-run", "--only cpu", namedCPUFile, "--config /new.yaml", "--config /new.yaml " + namedCPUFile,
+		"--undo", "--undo -o json", "--undo " + namedCPUFile}) {
 		t.Run(flags, func(t *testing.T) {
 			damagedNode(t, "active running", nil)
 			says(t, "fix --yes --root host --config /new.yaml", exitGood, saysStopped, startCommand)
@@ -64,7 +65,7 @@ func TestFixDoesNotCallAKubeletStoppedThatSomethingHasStarted(t *testing.T) {
 }
 
 func TestStopForAChangeNeedsConsentToItsRisks(t *testing.T) {
-	for _, scope := range []string{namedCPUFile, "--only cpu"} {
+	for _, scope := range effort.Few(1, []string{namedCPUFile, "--only cpu"}) {
 		t.Run(scope, func(t *testing.T) {
 			damagedNode(t, "active running", func(n *fakenode.Node) { n.Files[fakenode.DeviceFile] = []byte{} })
 			fix := "fix --yes --root host --config /new.yaml " + scope
@@ -86,6 +87,7 @@ func TestAdviceForAnotherReleaseForeseesTheRefusal(t *testing.T) {
 }
 
 func TestStopForAChangeNeedsAUnitThatCanStart(t *testing.T) {
+	effort.Long(t)
 	damagedNode(t, "active running\nNeedDaemonReload=yes", nil)
 	const fix, reload = "fix --yes --root host --config /new.yaml", "sudo systemctl daemon-reload"
 	says(t, fix, exitUndecided, "nothing was changed", reload)
@@ -97,7 +99,7 @@ func TestStopForAChangeNeedsAUnitThatCanStart(t *testing.T) {
 func TestMistypedPathChangesNothing(t *testing.T) {
 	damagedNode(t, "active running", nil)
 	before := contents(t, "host")
-	for _, flag := range []string{"--config", "--config-dir", "--kubelet-flags=--config", "--sysfs", "--procfs", "--machine", "--containers", "--pods"} {
+	for _, flag := range effort.Few(1, []string{"--config", "--config-dir", "--kubelet-flags=--config", "--sysfs", "--procfs", "--machine", "--containers", "--pods"}) {
 		for _, scope := range []string{"", namedCPUFile, "--only cpu", "--undo"} {
 			says(t, "fix --yes --allow-loss --root host "+flag+"=/mistyped "+scope, exitUndecided, "/mistyped")
 		}
@@ -124,12 +126,12 @@ func TestKubeletWithoutItsDeviceSocketStillWorks(t *testing.T) {
 
 func TestFlagDoesNotHideAMissingFileOfTheUnit(t *testing.T) {
 	const unit = "[Service]\nEnvironmentFile=/etc/kubelet.env\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml --config-dir=/etc/drop-ins\n"
-	for missing, flags := range map[string]string{
+	for missing, flags := range effort.FewOf(1, map[string]string{
 		"/var/lib/kubelet/config.yaml": "--config /new.yaml",
 		"/etc/drop-ins":                "--config-dir /other",
 		"/etc/kubelet.env":             "--kubelet-flags=--config=/new.yaml",
 		"/usr/bin/kubelet":             "--kubelet 1.37",
-	} {
+	}) {
 		t.Run(missing, func(t *testing.T) {
 			damagedNode(t, "active running", func(n *fakenode.Node) {
 				n.Others[kubeletUnit], n.Others["etc/kubelet.env"], n.Others["etc/drop-ins/x"], n.Others["other/x"] = unit, "", "", ""
@@ -159,6 +161,7 @@ func TestNothingToWritePlansNoUnsafeStart(t *testing.T) {
 }
 
 func TestUndoAfterAHeldStartTakesBackAnotherRepair(t *testing.T) {
+	effort.Long(t)
 	serviceNode(t, "active running", func(n *fakenode.Node) { addBrace(n, fakenode.MemoryFile) })
 	damaged := contentOf(t, dir+fakenode.MemoryFile)
 	says(t, "fix --yes --root host", exitGood)
@@ -193,6 +196,7 @@ func TestOneManagerWithOtherSettingsIsJudgedWithAllFiles(t *testing.T) {
 }
 
 func TestUndoDoesNotAwaitTheSettingsOfItsFlags(t *testing.T) {
+	effort.Long(t)
 	damagedNode(t, "active running", nil)
 	says(t, "fix --yes --root host", exitGood)
 	says(t, "fix --undo --yes --root host --config /new.yaml", exitGood, "restarted the kubelet")

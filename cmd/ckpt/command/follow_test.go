@@ -177,7 +177,7 @@ func TestKubectlCommandsFitThePods(t *testing.T) {
 	const drain, owned = "kubectl drain node-07 --ignore-daemonsets --delete-emptydir-data", `"ownerReferences":[{"kind":"StatefulSet","controller":true}],`
 	const cost = "  impact  kubectl refuses to drain prod/cache-0, because it has no controller; first decide whether to delete it for good\n"
 	const decide = "  then   decide whether to recreate "
-	for _, test := range []struct {
+	for _, test := range effort.Few(1, []struct {
 		title, name, metadata string // of the first pod; no metadata: no specs
 		drains                bool
 		want, not             string
@@ -192,7 +192,7 @@ func TestKubectlCommandsFitThePods(t *testing.T) {
 		{"a namespace that is a flag", "--all_cache-0", "", false, decide + fakenode.CachePod, " --all"},
 		{"a static pod", "prod_cache-0", `"annotations":{"kubernetes.io/config.hash":"` + fakenode.CachePod + `"},`, false,
 			"  then   move the manifest of static pod prod/cache-0 out of the staticPodPath, and back once the pod has stopped\n", "impact"},
-	} {
+	}) {
 		n := newFakeNode(t)
 		n.Pods[fakenode.CachePod] = test.name
 		dir := t.TempDir()
@@ -276,6 +276,7 @@ func TestWaitingPodDoesNotHideUnpinnedMemory(t *testing.T) {
 
 // No rebuild can help here, since the pods hold all CPUs that are not strictly reserved.
 func TestAcceptedLossIsNotFixedAgain(t *testing.T) {
+	effort.Long(t)
 	dir := fakenode.Situation{Make: func(n *fakenode.Node) {
 		n.StartContainers()
 		n.Config["reservedSystemCPUs"] = n.CPUState().DefaultCPUSet

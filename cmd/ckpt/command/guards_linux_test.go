@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/host/repair"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -17,7 +18,7 @@ var fixForms = map[string][]string{"node": nil, "file": {"/var/lib/kubelet/" + f
 
 // Between two starts of a failing kubelet, nothing listens. Without systemd, only the renewed socket shows the loop.
 func TestFixDoesNotWriteBetweenTwoStarts(t *testing.T) {
-	for form, paths := range fixForms {
+	for form, paths := range effort.FewOf(1, fixForms) {
 		t.Run(form, func(t *testing.T) {
 			good := brokenNode(t)
 			const socket = dir + "pod-resources/kubelet.sock"

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -19,7 +20,7 @@ func TestKubeadmOverwritesConfig(t *testing.T) {
 		n.Others[unit] = strings.Replace(n.Others[unit], "usr/bin/kubelet", binary, 1)
 		n.Others[binary] = "\x00v1.37.2\x00"
 	}
-	for _, test := range []struct {
+	for _, test := range effort.Few(2, []struct {
 		fakenode.Situation
 		warns bool
 	}{
@@ -32,7 +33,7 @@ func TestKubeadmOverwritesConfig(t *testing.T) {
 		{fakenode.Situation{Title: "another release", Make: kubeadm("", ""), Args: "--kubelet 1.36"}, true},
 		{fakenode.Situation{Title: "another release with policies in a drop-in", Make: kubeadm("", "cpuManagerPolicy: static\nmemoryManagerPolicy: Static"),
 			Args: "--kubelet 1.36"}, false},
-	} {
+	}) {
 		t.Run(test.Title, func(t *testing.T) {
 			t.Parallel()
 			_, out, errs := run(0, nil, test.CommandLine(test.Tree(t, runCkpt), "verify")...)

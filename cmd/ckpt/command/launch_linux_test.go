@@ -46,7 +46,7 @@ func TestHowTheKubeletIsLaunched(t *testing.T) {
 	deletesList := map[string]string{dropIn: "[Service]\nExecStartPre=/prepare", "prepare": "#!/bin/sh\nxargs rm </etc/list"}
 	toNone := func(n *fakenode.Node) { n.Config["cpuManagerPolicy"] = "none" }
 	noMemory := func(n *fakenode.Node) { delete(n.Files, fakenode.MemoryFile) }
-	for name, tt := range effort.FewOf(3, map[string]struct {
+	for name, tt := range effort.FewOf(2, map[string]struct {
 		files  map[string]string
 		change func(*fakenode.Node)
 		code   int
@@ -85,7 +85,7 @@ func TestHowTheKubeletIsLaunched(t *testing.T) {
 // Both keep reserved CPUs out of the shared pool. Only StarlingX also takes a file of upstream.
 func TestVendorsReservedCPUs(t *testing.T) {
 	const vendor, upstream = "9,11,13-15", "0-1,9,11,13-15"
-	for mark, kept := range map[string]string{"etc/kubernetes/openshift-workload-pinning": vendor, "etc/platform/platform.conf": upstream} {
+	for mark, kept := range effort.FewOf(1, map[string]string{"etc/kubernetes/openshift-workload-pinning": vendor, "etc/platform/platform.conf": upstream}) {
 		for before, want := range map[string]string{"": vendor, vendor: vendor, upstream: kept} {
 			n := launched(t, map[string]string{mark: ""})
 			if setSharedPool(n, before); before == "" {
@@ -126,7 +126,7 @@ func listenAsKubelet(t *testing.T, dir string) {
 
 // What the running kubelet has accepted is no fault, unless something has changed since its start.
 func TestRunningKubeletIsRight(t *testing.T) {
-	for name, tt := range map[string]struct {
+	for name, tt := range effort.FewOf(2, map[string]struct {
 		change  func(*fakenode.Node)
 		code    int
 		says    string
@@ -136,7 +136,7 @@ func TestRunningKubeletIsRight(t *testing.T) {
 		"option":        {func(n *fakenode.Node) { n.Config["cpuManagerPolicyOptions"] = map[string]string{"acme": "true"} }, 3, "may be patched", "var/lib/kubelet/config.yaml"},
 		"reserved CPUs": {func(n *fakenode.Node) { setSharedPool(n, "9,11,13-15") }, 3, "may be patched", "var/lib/kubelet/config.yaml"},
 		"other CPUs":    {func(n *fakenode.Node) { setSharedPool(n, "0-1,9,11,13-14") }, 3, "may be patched", "sys/devices/system/cpu/cpu15/topology"},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			n := launched(t, map[string]string{"proc/7/comm": "kubelet\n", "proc/7/cmdline": "kubelet\x00--config=/var/lib/kubelet/config.yaml\x00"})
 			tt.change(n)

@@ -28,7 +28,7 @@ func forAllNodes(t *testing.T, property func(t *testing.T, s fakenode.Situation,
 		nodes = append(nodes, fakenode.Situation{Title: fmt.Sprint("seed ", seed),
 			Make: func(n *fakenode.Node) { addRandomFault(n, rand.New(rand.NewPCG(uint64(seed), 23))) }})
 	}
-	for i, s := range nodes {
+	for i, s := range effort.Few(2, nodes) {
 		if testing.Short() && i%20 != 0 {
 			continue
 		}
@@ -277,6 +277,7 @@ func TestCertainComesFirst(t *testing.T) {
 }
 
 func TestBrokenNodesAmongStateFilesOnly(t *testing.T) {
+	effort.Long(t)
 	n, dir := newFakeNode(t), t.TempDir()
 	broken := map[int]string{7: fakenode.CPUFile, 23: fakenode.MemoryFile, 41: "dra_manager_state"}
 	for i := range 50 {
@@ -307,13 +308,13 @@ Some nodes could not be checked.
 // A file of 1.37 says everything twice, and older releases read only the legacy half.
 func TestOneHalfDamaged(t *testing.T) {
 	const legacy, data = `:"8,10,12"`, `\"8,10,12\"`
-	for _, test := range []struct {
+	for _, test := range effort.Few(2, []struct {
 		half, release string
 		want          int
 	}{
 		{data, "none", exitBad}, {data, "1.37", exitBad}, {data, "1.39", exitBad},
 		{legacy, "1.34", exitBad}, {legacy, "none", exitUndecided}, {legacy, "1.37", exitUndecided},
-	} {
+	}) {
 		n, dir := newFakeNode(t), t.TempDir()
 		good := n.Files[fakenode.CPUFile]
 		n.Files, n.Config, n.NoSys, n.Release = map[string][]byte{fakenode.CPUFile: good}, nil, true, test.release

@@ -14,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet/preflight"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -22,7 +23,7 @@ func TestLibraryAgrees(t *testing.T) {
 	release.KnowUpTo(38)
 	t.Cleanup(func() { release.KnowUpTo(37) })
 	for i, s := range slices.Concat(fakenode.Situations, upgrades) {
-		taken := isSampled(t, s) || situationIndex(s) < 0 // and each of the few upgrades
+		taken := isSampled(t, s) || situationIndex(s) < 0 && !effort.Quick() // and each of the few upgrades
 		if testing.Short() {
 			taken = i%20 == 0
 		}

@@ -99,7 +99,7 @@ func TestListShowsLostClaims(t *testing.T) {
 	oneClaim := &kubelet.DRAState{ClaimInfoStateList: []kubelet.Claim{
 		{ClaimUID: "c1", Namespace: "lab", ClaimName: "accel", PodUIDs: kubelet.NameSet{fakenode.DPDKPod: {}}},
 	}}
-	for title, test := range effort.FewOf(3, map[string]struct {
+	for title, test := range effort.FewOf(1, map[string]struct {
 		file *kubelet.DRAState
 		pod  podAdditions
 		want int

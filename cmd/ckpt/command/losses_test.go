@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -76,7 +77,7 @@ func resized(topologyPolicy string) func(*fakenode.Node) {
 // The kubelet starts on all these nodes, or would after ckpt fix. Only the containers, or a file
 // that it does not read, show that pods lose something.
 func TestLossesThatNoFileShows(t *testing.T) {
-	for _, test := range []struct {
+	for _, test := range effort.Few(2, []struct {
 		fakenode.Situation
 		code int
 		want string
@@ -109,7 +110,7 @@ func TestLossesThatNoFileShows(t *testing.T) {
 		}, Args: "--kubelet 1.33 --set featureGates.PodLevelResources=true"}, exitBad, "the memory manager rejects"},
 		{fakenode.Situation{Title: "resized, aligned", Make: resized("single-numa-node")}, exitBad, "prod/dpdk-7x will be rejected with TopologyAffinityError"},
 		{fakenode.Situation{Title: "resized, best effort", Make: resized("best-effort")}, exitGood, "warning  container worker of prod/dpdk-7x"},
-	} {
+	}) {
 		t.Run(test.Title, func(t *testing.T) {
 			t.Parallel()
 			code, out, errs := run(0, nil, test.CommandLine(test.Tree(t, runCkpt), "verify")...)
@@ -148,14 +149,14 @@ func k3s(release string, dropIn bool) func(*fakenode.Node) {
 }
 
 func TestDropInsOfAnotherK3sRelease(t *testing.T) {
-	for _, test := range []struct {
+	for _, test := range effort.Few(1, []struct {
 		own, asked string
 		dropIn     bool
 		want       int
 	}{
 		{"1.33", "1.32", true, exitGood}, {"1.33", "1.31", true, exitUndecided}, {"1.33", "1.31", false, exitGood},
 		{"1.31", "1.30", true, exitBad}, {"1.31", "1.32", true, exitUndecided}, {"1.31", "1.32", false, exitGood},
-	} {
+	}) {
 		dir, archive := fakenode.Situation{Make: k3s(test.own, test.dropIn)}.Tree(t, runCkpt), filepath.Join(t.TempDir(), "node.tar.gz")
 		run(0, nil, "collect", "--root", dir, archive)
 		for _, node := range []string{dir, archive} {

@@ -25,7 +25,7 @@ func TestNoCommandGivesALostDeviceToAReplacement(t *testing.T) {
 		deleteSecond     = "kubectl delete pod -n node-5 sidecar-2-zqrvg"
 		wait             = "wait until every pod named above has ended"
 	)
-	for _, c := range []struct {
+	for _, c := range effort.Few(1, []struct {
 		first, second string   // the owners of the two pods
 		want          []string // the steps between the cordon and the uncordon
 	}{
@@ -37,7 +37,7 @@ func TestNoCommandGivesALostDeviceToAReplacement(t *testing.T) {
 			"keep the DaemonSet of " + first + " off this node", wait, "let the DaemonSet of " + first + " run on this node again"}},
 		{`"StatefulSet","name":"a"`, `"Job","name":"b"`, []string{deleteFirst,
 			"decide whether to delete " + second + ", one pod at a time; " + finding.MayNotReturn, wait}},
-	} {
+	}) {
 		owners := strings.NewReplacer(`"DaemonSet","name":"sidecar-0"`, c.first, `"DaemonSet","name":"sidecar-2"`, c.second)
 		podsFile := t.TempDir() + "/pods.json"
 		setContent(t, podsFile, owners.Replace(contentOf(t, trial+"pods.json")))

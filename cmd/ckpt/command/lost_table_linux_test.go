@@ -128,7 +128,7 @@ func TestEachWayToLoseEachFile(t *testing.T) {
 			"rewritten": {isQuiet, isQuiet, isQuiet, isQuiet},
 		},
 	}
-	for file, dependent := range dependentOn {
+	for file, dependent := range effort.FewOf(1, dependentOn) {
 		for way, lose := range effort.FewOf(1, waysToLose) {
 			for column, want := range table[file][way] {
 				hasDependent, withPods := column >= 2, column%2 == 1
@@ -156,7 +156,7 @@ func wantLossAnswer(n *podNode, withPods bool, want lossAnswer) {
 // Each of these nodes has a running kubelet, and a pod that may seem to have lost an entry.
 func TestPodsWithoutEntries(t *testing.T) {
 	const devices, allocated = fakenode.DeviceFile, fakenode.AllocatedFile
-	for title, c := range effort.FewOf(3, map[string]struct {
+	for title, c := range effort.FewOf(1, map[string]struct {
 		db                podNeeds
 		lackingDB         []string
 		without, withPods lossAnswer
@@ -254,13 +254,13 @@ func TestPowerCutDuringPodStart(t *testing.T) {
 
 // Without a list of pods, only the kubelet's directories for plugins can rule out claims.
 func TestPluginsShowWhetherClaimsMayExist(t *testing.T) {
-	for entry, want := range map[string]lossAnswer{
+	for entry, want := range effort.FewOf(1, map[string]lossAnswer{
 		"plugins/kubernetes.io/":                    isRepaired,
 		"plugins/driver.longhorn.io/csi.sock":       isRepaired,
 		"plugins_registry/ebs.csi.aws.com-reg.sock": isRepaired,
 		"plugins/dra.net/":                          asksForPods,
 		"plugins_registry/dra.net-reg.sock":         asksForPods,
-	} {
+	}) {
 		t.Run(entry, func(t *testing.T) {
 			n := newPodNode(t, podNeeds{})
 			n.Files[claimFile] = []byte{}

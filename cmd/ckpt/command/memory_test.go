@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // meter measures the live heap after two numbers of lines.
@@ -38,6 +40,7 @@ func liveHeap() uint64 {
 
 // Memory does not grow with the number of files.
 func TestMemoryIsFlat(t *testing.T) {
+	effort.Long(t)
 	if testing.Short() {
 		t.Skip("judges 50 large files")
 	}

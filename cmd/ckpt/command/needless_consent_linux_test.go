@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -25,7 +26,7 @@ func requireRepairWithoutConsent(t *testing.T, flags []string, fixFlags ...strin
 }
 
 func TestPolicyThatAssignsNothingHasNothingToLose(t *testing.T) {
-	for _, files := range [][]string{{fakenode.CPUFile}, {fakenode.MemoryFile}, {fakenode.CPUFile, fakenode.MemoryFile}} {
+	for _, files := range effort.Few(1, [][]string{{fakenode.CPUFile}, {fakenode.MemoryFile}, {fakenode.CPUFile, fakenode.MemoryFile}}) {
 		n := newPodNode(t, podNeeds{pinned: true})
 		n.Config = map[string]any{"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"}
 		n.Encode(fakenode.CPUFile, &kubelet.CPUState{PolicyName: "none"})
@@ -46,13 +47,13 @@ func TestPolicyThatAssignsNothingHasNothingToLose(t *testing.T) {
 }
 
 func TestAllocationFilesAreReplacedAfterABoot(t *testing.T) {
-	for title, damage := range map[string]func([]byte) []byte{
+	for title, damage := range effort.FewOf(1, map[string]func([]byte) []byte{
 		"empty":     func([]byte) []byte { return nil },
 		"truncated": func(blob []byte) []byte { return blob[:len(blob)/2] },
 		"edited": func(blob []byte) []byte {
 			return []byte(strings.NewReplacer("100m", "7", "1Gi", "9Mi").Replace(string(blob)))
 		},
-	} {
+	}) {
 		t.Run(title, func(t *testing.T) {
 			n := newPodNode(t, podNeeds{pinned: true})
 			reboot(n.Node)

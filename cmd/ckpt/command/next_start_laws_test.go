@@ -35,7 +35,7 @@ func forAllTrees(t *testing.T, property func(t *testing.T, dir string, random *r
 	if err != nil || len(archives) == 0 {
 		t.Fatal("no recordings: ", err)
 	}
-	for i, archive := range effort.Some(archives) {
+	for i, archive := range effort.Few(1, archives) {
 		t.Run(filepath.Base(filepath.Dir(archive)), func(t *testing.T) {
 			t.Parallel()
 			property(t, unpackNode(t, archive), rand.New(rand.NewPCG(uint64(i), 2)))

@@ -65,6 +65,7 @@ func editAfterStart(t *testing.T, n *fakenode.Node, file string) string {
 }
 
 func TestBootLeavesRoomForStaticPods(t *testing.T) {
+	effort.Long(t)
 	t.Parallel()
 	n := pinnedControlPlane(t)
 	reboot(n)
@@ -91,7 +92,7 @@ func TestNextKubeletGetsAllPods(t *testing.T) {
 			n.Others["var/lib/kubelet/pods/"+fakenode.DPDKPod+"/volumes/kubernetes.io~projected/"+token] = ""
 		}
 	}
-	for name, c := range effort.FewOf(3, map[string]struct {
+	for name, c := range effort.FewOf(2, map[string]struct {
 		change  func(*fakenode.Node)
 		code    int
 		finding string
@@ -140,6 +141,7 @@ func expectFinding(t *testing.T, dir string, wantCode int, finding string) {
 }
 
 func TestEditedReservationIsNotTakenForTried(t *testing.T) {
+	effort.Long(t)
 	t.Parallel()
 	n := pinnedControlPlane(t)
 	delete(n.Files, fakenode.AllocatedFile)

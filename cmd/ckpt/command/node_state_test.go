@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -37,7 +38,7 @@ func busyNode(t *testing.T, change func(*fakenode.Node)) (root string) {
 }
 
 func TestMemoryIsComparedWithItsUse(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range effort.Few(2, []struct {
 		field, key, value, release string
 		code                       int
 		says                       string
@@ -49,7 +50,7 @@ func TestMemoryIsComparedWithItsUse(t *testing.T) {
 		{"evictionHard", "memory.available", "3Gi", "1.36", exitGood, "will start"},
 		{"evictionHard", "memory.available", "3Gi", "1.37", exitUndecided, "only 2 GiB is free outside hugepages"},
 		{"evictionHard", "memory.available", "1Gi", "1.37", exitGood, "will start"},
-	} {
+	}) {
 		asked := busyNode(t, func(*fakenode.Node) {})
 		wantVerify(t, asked, c.code, c.says, "--kubelet", c.release, "--set", c.field+"."+c.key+"="+c.value)
 		edited := busyNode(t, func(n *fakenode.Node) { n.Config[c.field] = map[string]string{c.key: c.value} })
@@ -97,14 +98,14 @@ func TestEnforcedReservationInAnotherConfiguration(t *testing.T) {
 		})
 	}
 	root := reserving("2Gi")
-	for memory, want := range map[string]struct {
+	for memory, want := range effort.FewOf(1, map[string]struct {
 		code int
 		text string
 	}{
 		"500Mi": {exitUndecided, "limit a reserved cgroup"},
 		"2Gi":   {exitGood, "will start"},
 		"3Gi":   {exitGood, "will start"},
-	} {
+	}) {
 		wantVerify(t, root, want.code, want.text, "--config", filepath.Join(reserving(memory), configFile))
 		wantVerify(t, root, want.code, want.text, "--kubelet-flags", "--kube-reserved=cpu=2,memory="+memory)
 	}
@@ -203,7 +204,7 @@ func TestReservedCgroup(t *testing.T) {
 			n.Others["opt/prepare.sh"] = "#!/bin/sh\nmkdir -p /sys/fs/cgroup/kube.slice\n"
 		}
 	}
-	for name, c := range map[string]struct {
+	for name, c := range effort.FewOf(3, map[string]struct {
 		change func(*fakenode.Node)
 		fault  string
 	}{
@@ -225,7 +226,7 @@ func TestReservedCgroup(t *testing.T) {
 		"wanted by the unit":   {withUnit("[Unit]\nWants=network.target kube.slice\n"), ""},
 		"created by a command": {withUnit("ExecStartPre=/bin/mkdir -p /sys/fs/cgroup/kube.slice\n"), ""},
 		"created by a script":  {withUnit("ExecStartPre=/bin/sh /opt/prepare.sh\n"), ""},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			root := fakenode.Situation{Make: func(n *fakenode.Node) {
 				n.StartContainers()
@@ -257,7 +258,7 @@ func TestUnreadableReservedCgroupIsUnknown(t *testing.T) {
 	replaceByDirectory := func(file string) error { // which not even root can read as a file
 		return errors.Join(os.Remove(file), os.Mkdir(file, 0o755))
 	}
-	for name, c := range map[string]struct {
+	for name, c := range effort.FewOf(1, map[string]struct {
 		file string
 		hide func(file string) error
 	}{
@@ -266,7 +267,7 @@ func TestUnreadableReservedCgroupIsUnknown(t *testing.T) {
 		"the machine's controllers are unreadable": {"cgroup.controllers", replaceByDirectory},
 		"the machine's controllers are left out":   {"cgroup.controllers", os.Remove},
 		"the enabled controllers are unreadable":   {"cgroup.subtree_control", replaceByDirectory},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			root := fakenode.Situation{Make: func(n *fakenode.Node) {
 				n.StartContainers()

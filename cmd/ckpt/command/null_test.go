@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -19,7 +20,7 @@ func TestNullInMachineState(t *testing.T) {
 		"wrong reservation": func(n *fakenode.Node) { n.Config["reservedMemory"] = []any{fakenode.ReservedMemory(0, "1Gi")} },
 		"no /sys":           func(n *fakenode.Node) { n.NoSys = true },
 	}
-	for place, setNull := range nulls {
+	for place, setNull := range effort.FewOf(1, nulls) {
 		for trouble, cause := range troubles {
 			t.Run(place+", "+trouble, func(t *testing.T) {
 				t.Parallel()

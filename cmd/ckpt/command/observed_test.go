@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -20,7 +21,7 @@ func setCpuset(n *fakenode.Node, pod, file, value string) {
 // What containers really have shows in every command and form.
 func TestObserved(t *testing.T) {
 	const widened = "container worker of prod/dpdk-7x runs on CPUs 0-15, but is assigned 8,10,12"
-	for _, tt := range []struct {
+	for _, tt := range effort.Few(2, []struct {
 		name   string
 		change func(*fakenode.Node)
 		strict int
@@ -40,7 +41,7 @@ func TestObserved(t *testing.T) {
 		{"gone", func(n *fakenode.Node) {
 			maps.DeleteFunc(n.Others, func(name, text string) bool { return strings.Contains(name+text, fakenode.DPDKPod[:8]) })
 		}, exitGood, map[string]string{"explain --cpu 8": "worker (pod is gone)"}},
-	} {
+	}) {
 		n, dir := newFakeNode(t), t.TempDir()
 		n.StartContainers()
 		tt.change(n)

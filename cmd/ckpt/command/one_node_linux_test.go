@@ -5,16 +5,18 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // The commands after the table of nodes lead to the bad node.
 func TestFromManyNodesToOne(t *testing.T) {
-	for name, script := range map[string]string{
+	for name, script := range effort.FewOf(1, map[string]string{
 		"directory":             "mkdir x; mv all bad x",
 		"archive":               "tar czf x ./all ./bad",
 		"concatenated archives": "tar czf x all; tar czf - bad >>x",
 		"an archive per node":   "mkdir x; tar cf x/a.tar all/a; tar cf x/b.tar bad",
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			shell(t, script)
 			_, table, _ := runCkpt("verify", "./x")

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -34,7 +35,7 @@ const (
 
 func TestOutageByUnitState(t *testing.T) {
 	nodeWithoutKubelet(t)
-	for state, want := range map[string]int{
+	for state, want := range effort.FewOf(2, map[string]int{
 		failedAMinuteAgo:                 exitUndecided,
 		"activating auto-restart":        exitUndecided,
 		"inactive dead":                  exitGood,
@@ -42,7 +43,7 @@ func TestOutageByUnitState(t *testing.T) {
 		"activating start-pre":           exitGood,
 		"activating auto-restart-queued": exitGood,
 		"active running":                 exitGood,
-	} {
+	}) {
 		fakeUnit(t, state)
 		code, out, errs := run(0, nil, "verify", "--root", "host")
 		told := strings.Contains(out, notTheReason) && strings.Contains(out, "journalctl")
@@ -97,6 +98,7 @@ func TestOutageOfAnotherRoot(t *testing.T) {
 }
 
 func TestFixStartsKubeletThatFailedWithGoodFiles(t *testing.T) {
+	effort.Long(t)
 	nodeWithoutKubelet(t)
 	fakeUnit(t, "failed failed")
 	code, said, _ := fixNode(t, "--machine=")

@@ -51,7 +51,7 @@ func TestFileAnswersOnNodesWithTwoFaults(t *testing.T) {
 			}
 		}
 	}
-	for _, pair := range effort.Sample(pairs) {
+	for _, pair := range effort.Few(1, effort.Sample(pairs)) {
 		t.Run(pair[0].title+" and "+pair[1].title, func(t *testing.T) {
 			t.Parallel()
 			newNode := func() *operator {

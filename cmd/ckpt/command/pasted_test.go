@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -26,11 +27,11 @@ func TestPastedFile(t *testing.T) {
 		return code, out + errs
 	}
 	prompted := "$ cat cpu_manager_state\n" + clean + "$ "
-	for _, c := range []struct{ text, cause, fixed string }{
+	for _, c := range effort.Few(1, []struct{ text, cause, fixed string }{
 		{prompted, "shell prompt", clean},
 		{clean + "root@n1:~# ", "shell prompt", clean},
 		{clean + string(other), "2 state files", clean + string(other)},
-	} {
+	}) {
 		for _, args := range [][]string{{"explain"}, {"explain", "--cpu", "5"}} {
 			_, want := ask(clean, args...)
 			if code, got := ask(c.text, args...); code != exitBad || !strings.Contains(got, c.cause) || !strings.Contains(got, strings.TrimPrefix(want, path)) {

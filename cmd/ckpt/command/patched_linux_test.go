@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -17,7 +18,7 @@ func TestPolicyOfVendor(t *testing.T) {
 		configure(n)
 		n.EditCPUState(func(st *kubelet.CPUState) { st.PolicyName = policy })
 	}
-	for name, tt := range map[string]struct {
+	for name, tt := range effort.FewOf(1, map[string]struct {
 		version string
 		change  func(*fakenode.Node)
 		code    int
@@ -31,7 +32,7 @@ func TestPolicyOfVendor(t *testing.T) {
 		"no version":      {"v0.0.0-master", useForCPUs, exitUndecided, `no policy "soft"`},
 		"upstream build":  {"v1.37.2", useForCPUs, exitBad, "correct cpuManagerPolicy"},
 		"not in the file": {vendorBuild, configure, exitBad, `"soft" is not valid`},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			n := launched(t, map[string]string{"usr/bin/kubelet": "\x00" + tt.version + "\x00"})
 			tt.change(n)
@@ -44,7 +45,7 @@ func TestPolicyOfVendor(t *testing.T) {
 
 func TestRunningKubeletWithoutVersion(t *testing.T) {
 	ownPolicy := func(n *fakenode.Node) { n.Config["topologyManagerPolicy"] = "split" }
-	for name, tt := range map[string]struct {
+	for name, tt := range effort.FewOf(1, map[string]struct {
 		change    func(*fakenode.Node)
 		exe       string
 		isPatched bool
@@ -57,7 +58,7 @@ func TestRunningKubeletWithoutVersion(t *testing.T) {
 		"binary replaced":       {ownPolicy, "/usr/bin/kubelet (deleted)", false},
 		"gate of some releases": {func(n *fakenode.Node) { n.Config["featureGates"] = fakenode.GatesOn("SidecarContainers") }, "/usr/bin/kubelet", false},
 		"corrupt file":          {fakenode.EditCPUNumber, "/usr/bin/kubelet", false},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			n := launched(t, map[string]string{"usr/bin/kubelet": "\x00v0.0.0-master\x00",
 				"proc/7/comm": "kubelet\n", "proc/7/cmdline": "kubelet\x00--config=/var/lib/kubelet/config.yaml\x00"})

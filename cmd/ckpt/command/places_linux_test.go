@@ -36,7 +36,7 @@ func TestPlaces(t *testing.T) {
 		stateOnly = "mkdir -p x/{one,two}; cp all/a/var/lib/kubelet/*_state x/one; cp bad/var/lib/kubelet/*_state x/two; "
 		sparse    = "rm bad/usr/bin/kubelet; truncate -s 1T bad/usr/bin/kubelet; "
 	)
-	for _, tt := range effort.Few(5, []struct {
+	for _, tt := range effort.Few(3, []struct {
 		name, script, args string
 		code               int
 		want               string

@@ -51,7 +51,7 @@ func setContent(t *testing.T, file, text string) {
 }
 
 func TestResealKeepsTheEdit(t *testing.T) {
-	for _, test := range effort.Few(2, []struct {
+	for _, test := range effort.Few(1, []struct {
 		source, old, edited string
 		copies              int
 	}{
@@ -91,7 +91,7 @@ func TestResealKeepsWhatOnlyTheNewerHalfHas(t *testing.T) {
 }
 
 func TestResealRefuses(t *testing.T) {
-	for why, file := range map[string]string{
+	for why, file := range effort.FewOf(2, map[string]string{
 		"knows only none and static": editedCopy(t, "cpu/1.37/static-3pods", "static", "Static"),
 		"CPU 15 is in no cpuset":     editedCopy(t, "cpu/1.37/static-3pods", "13-15", "13-14"),
 		"no checksum shows which":    editedCopy(t, "cpu/1.37/static-3pods", "1663840581", "0", `\"sidecar`, `\"proxy`),
@@ -102,7 +102,7 @@ func TestResealRefuses(t *testing.T) {
 		`knows the field "entrys"`:   editedCopy(t, "cpu/1.29/static-3pods", "entries", "entrys"),
 		"has more data":              editedCopy(t, "cpu/1.37/static-pod-level+PLRM", `"app"`, `"renamed"`),
 		"is not JSON":                editedCopy(t, "cpu/1.29/static-3pods", `"4"`, `"4",`),
-	} {
+	}) {
 		before := contentOf(t, file)
 		says(t, "fix --reseal --yes --allow-loss "+file, exitBad, "cannot be resealed", why)
 		if contentOf(t, file) != before {
@@ -126,6 +126,7 @@ func TestResealDoesNotRepeatTheKubeletsAdvice(t *testing.T) {
 }
 
 func TestResealProtectsTheNode(t *testing.T) {
+	effort.Long(t)
 	const file = " --root n /var/lib/kubelet/cpu_manager_state"
 	spoilChecksums := func(n *fakenode.Node) {
 		n.Files[fakenode.CPUFile] = regexp.MustCompile(`hecksum":\d+`).ReplaceAll(n.Files[fakenode.CPUFile], []byte(`hecksum":1`))

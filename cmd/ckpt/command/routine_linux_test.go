@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/podresources"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -84,7 +85,7 @@ func serveContainers(t *testing.T, root string, names ...string) {
 
 // Only the kubelet, or the pod's spec, tells an init container from an app container.
 func TestRunningContainerBesideAnUnstartedOne(t *testing.T) {
-	for title, c := range map[string]struct {
+	for title, c := range effort.FewOf(1, map[string]struct {
 		appContainers []string
 		wantCode      int
 		want          string
@@ -92,7 +93,7 @@ func TestRunningContainerBesideAnUnstartedOne(t *testing.T) {
 		"an init container": {[]string{"trainer"}, exitGood, routineWarning},
 		"an app container":  {[]string{"app", "trainer"}, exitBad, "may stop prod/db"},
 		"no answer":         {nil, exitUndecided, "--pods -"},
-	} {
+	}) {
 		t.Run(title, func(t *testing.T) {
 			root := withUnstartedTrainer(t).write(false)[1]
 			if c.appContainers != nil {

@@ -225,7 +225,7 @@ func checkArchive(t *testing.T, dir, planted string, flags ...string) {
 
 // forEachRound runs a property on each node, with more effort several times, and each time with its own seed.
 func forEachRound(t *testing.T, nodes []fakenode.Situation, property func(*testing.T, fakenode.Situation, *rand.Rand)) {
-	for _, s := range nodes {
+	for _, s := range effort.Few(2, nodes) {
 		for round := range max(1, effort.Times(1)/4) {
 			t.Run(fmt.Sprint(s.Title, " ", round), func(t *testing.T) {
 				t.Parallel()

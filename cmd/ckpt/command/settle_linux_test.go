@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -23,7 +24,7 @@ import (
 func TestCheckWaitsForContainersThatStartOrEnd(t *testing.T) {
 	const never, soon = time.Hour, 3 * time.Second
 	limit := System().settleTime
-	for title, c := range map[string]struct {
+	for title, c := range effort.FewOf(1, map[string]struct {
 		startsAfter                   time.Duration
 		kubeletStopped, list, lenient bool
 		restarts                      int
@@ -36,7 +37,7 @@ func TestCheckWaitsForContainersThatStartOrEnd(t *testing.T) {
 		"is in a crash loop":  {startsAfter: soon, restarts: 3, wantCode: exitBad},
 		"no kubelet runs":     {startsAfter: soon, kubeletStopped: true, wantCode: exitBad},
 		"with a list of pods": {startsAfter: soon, list: true, wantCode: exitBad},
-	} {
+	}) {
 		t.Run(title, func(t *testing.T) {
 			n := newPodNode(t, podNeeds{extended: oneGPU})
 			n.kubeletRuns = !c.kubeletStopped
@@ -57,7 +58,7 @@ func TestCheckWaitsForContainersThatStartOrEnd(t *testing.T) {
 
 // A container that has not started is worth waiting for only while its pod is new.
 func TestCheckWaitsOnlyForNewPods(t *testing.T) {
-	for age, wantWait := range map[time.Duration]time.Duration{4 * time.Second: 6 * time.Second, time.Minute: 0} {
+	for age, wantWait := range effort.FewOf(1, map[time.Duration]time.Duration{4 * time.Second: 6 * time.Second, time.Minute: 0}) {
 		flags := withUnstartedTrainer(t).write(false)
 		now := fakenode.LongAgo.Add(15 * time.Second)
 		records, _ := filepath.Glob(flags[1] + "/run/containers/storage/overlay-containers/*/userdata/config.json")
@@ -83,6 +84,7 @@ func TestCheckDoesNotWaitForACompletedInitContainer(t *testing.T) {
 
 // On a busy node, the next pod can begin to start whenever the last one is up.
 func TestCheckStopsWaitingOnABusyNode(t *testing.T) {
+	effort.Long(t)
 	const timeToStart = 8 * time.Second
 	n := newPodNode(t, podNeeds{})
 	n.kubeletRuns = true
@@ -135,7 +137,7 @@ func setRunning(t *testing.T, root, uid string, runs bool) {
 
 // The kubelet drops a pod that is deleted by force from the CPU file first, and then from allocated_pods_state.
 func TestCheckWaitsForAPodThatIsDeletedByForce(t *testing.T) {
-	for delay, want := range map[time.Duration]exitCode{1200 * time.Millisecond: exitGood, time.Hour: exitBad} {
+	for delay, want := range effort.FewOf(1, map[time.Duration]exitCode{1200 * time.Millisecond: exitGood, time.Hour: exitBad}) {
 		for _, files := range [][]string{nil, {namedCPUFile}, {namedCPUFile, namedCPUFile}} {
 			flags, secondWrite := nodeWithPodDeletedByForce(t)
 			code, said, waited := verifyDuring(t, delay, secondWrite, append(flags, files...))

@@ -6,12 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // A kubelet opens its pod resources socket before it reads its state files, also in a crash loop.
 func TestOnlyAStartedKubeletIsAskedToDrain(t *testing.T) {
-	for title, test := range map[string]struct {
+	for title, test := range effort.FewOf(2, map[string]struct {
 		hasDeviceSocket, deviceSocketIsStale bool
 		age                                  time.Duration
 		wantDrain                            bool
@@ -20,7 +21,7 @@ func TestOnlyAStartedKubeletIsAskedToDrain(t *testing.T) {
 		"starting again":        {hasDeviceSocket: true, deviceSocketIsStale: true},
 		"first start":           {age: -time.Hour}, // it stays new however long the test takes
 		"device socket deleted": {age: time.Hour, wantDrain: true},
-	} {
+	}) {
 		n, root := newFakeNode(t), socketDir(t)
 		n.StartContainers()
 		n.Files[fakenode.DeviceFile] = n.Files[fakenode.DeviceFile][:900]

@@ -63,7 +63,7 @@ func loadState(path string) (value json.RawMessage, events []string, err error) 
 
 // Whichever byte is damaged, a file that verify calls good loads as the intact one does.
 func TestVerifyAgreesWithLoad(t *testing.T) {
-	for name, intact := range effort.FewOf(3, stateLayouts(t)) {
+	for name, intact := range effort.FewOf(1, stateLayouts(t)) {
 		files, r := [][]byte{intact}, rand.New(rand.NewPCG(1, uint64(len(intact))))
 		for i := 0; i < len(intact); i += effort.Every(1) {
 			for range effort.Times(1) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -98,13 +99,13 @@ func (o *operator) check(a assess.Action, said advice) {
 
 func TestCheckBeforeRestartIsAboutTheRealNode(t *testing.T) {
 	const restart = "\n  then   if the answer is good (exit code 0), restart the kubelet\n"
-	for _, test := range []struct{ title, period, flags, want string }{
+	for _, test := range effort.Few(1, []struct{ title, period, flags, want string }{
 		{"setting", "", "--set reservedSystemCPUs=0-3 --strict", "sleep 15 && sudo ckpt verify --root ROOT"},
 		{"slow kubelet", "1m", "--set reservedSystemCPUs=0-3", "sleep 65 && sudo ckpt verify --root ROOT"},
 		{"one manager", "", "--set reservedSystemCPUs=0-3 --only cpu", "on the node: sleep 15 && sudo ckpt verify"},
 		{"other flags", "", "--kubelet-flags=--max-pods=2 --config ROOT/var/lib/kubelet/config.yaml",
 			"apply your change: give the kubelet the settings that your flags describe\n  then   on the node: sleep 15 && sudo ckpt verify"},
-	} {
+	}) {
 		t.Run(test.title, func(t *testing.T) {
 			n := newFakeNode(t)
 			if test.period != "" {

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 func TestManyUnknownGates(t *testing.T) {
+	effort.Long(t)
 	n, dir, gates := newFakeNode(t), t.TempDir(), map[string]bool{}
 	for i := range 500 {
 		gates[fmt.Sprint("Vendor", i)] = true

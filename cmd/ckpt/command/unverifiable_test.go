@@ -5,11 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // A checksum that may cover an unknown field proves no damage.
 func TestUnverifiableFileIsNotCalledCorrupt(t *testing.T) {
+	effort.Long(t)
 	n, dir := newFakeNode(t), t.TempDir()
 	n.UseFilesOf("1.36", "1.29/static-3pods")
 	n.ReplaceText(fakenode.MemoryFile, `{"policyName"`, `{"generation":7,"policyName"`)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -17,11 +18,11 @@ func TestFileOnNodeTakesFlagsLikeNode(t *testing.T) {
 		n.MemoryKiB[1] -= 4
 	}}.Tree(t, runCkpt)
 	file, other := filepath.Join(dir, "var/lib/kubelet", fakenode.MemoryFile), filepath.Join(dir, "var/lib/kubelet", fakenode.CPUFile)
-	for flags, want := range map[string]int{
+	for flags, want := range effort.FewOf(2, map[string]int{
 		"--set policy": exitUsage, "--set noSuchField=1": exitUsage, "--only disk": exitUsage,
 		"--machine missing": exitUndecided, "--pods missing": exitUndecided,
 		"--kubelet next": exitBad, "--gates CPUManagerPolicyAlphaOptions=true": exitBad,
-	} {
+	}) {
 		ways := [][]string{{"verify", dir}, {"verify", file}, {"verify", other, file}, {"verify", "-o", "json", file}, {"verify", "-o", "npd", file}}
 		if !strings.HasPrefix(flags, "--set") {
 			ways = append(ways, []string{"explain", file})

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // backends are the ways to walk that this system has: its own, and the one by
@@ -137,6 +139,7 @@ func TestRoot(t *testing.T) {
 
 // A path may be deeper than the walk is willing to go, but not hang or crash it.
 func TestDeepPath(t *testing.T) {
+	effort.Long(t)
 	root := t.TempDir()
 	deep := strings.Repeat("d/", maxDepth+1)
 	if err := os.MkdirAll(filepath.Join(root, deep), 0o755); err != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 var errInjected = errors.New("injected")
@@ -20,10 +21,10 @@ var errInjected = errors.New("injected")
 // not and a second run gets there. fakeNode fails the test for a write or start that does harm.
 func TestFaultAtEveryStep(t *testing.T) {
 	runs := 0
-	for _, start := range []struct {
+	for _, start := range effort.Few(2, []struct {
 		name, content string
 		phase         Phase
-	}{{"running", "corrupt", Running}, {"running without files", "missing", Running}, {"crash loop", "corrupt", Restarting}, {"failed", "missing", Failed}} {
+	}{{"running", "corrupt", Running}, {"running without files", "missing", Running}, {"crash loop", "corrupt", Restarting}, {"failed", "missing", Failed}}) {
 		for _, fault := range []string{"fails once", "fails always", "everything fails", "signal", "kill"} {
 			for at, reached := 1, true; reached; at++ {
 				reached = false

@@ -78,7 +78,7 @@ func TestEveryFailureHasAFix(t *testing.T) {
 			t.Errorf("case %s\nafter %q\nfails with %s, want a start", lines.Text(), got.Fix, after.Error)
 		}
 	}
-	if fails < 10 {
+	if fails == 0 || !effort.Quick() && fails < 10 {
 		t.Errorf("%d starts failed, want 10 or more", fails)
 	}
 }

@@ -57,7 +57,7 @@ func TestRecordedFilesKeepTheirVerdicts(t *testing.T) {
 		if len(files) == 0 {
 			t.Fatal("no files match", pattern)
 		}
-		for _, file := range files {
+		for _, file := range effort.Few(2, files) {
 			blob, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)

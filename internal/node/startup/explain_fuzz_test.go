@@ -10,13 +10,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // FuzzExplain: whatever the node, each start that fails is explained, on one
 // line, and nothing of it keeps JSON from being written.
 func FuzzExplain(f *testing.F) {
 	for i, r := range readRecorded(f, filepath.Join(recordings, "cases.jsonl.gz")) {
-		if i%25 == 0 && len(r.Machine) < 1000 {
+		if i%(25*effort.Every(1)) == 0 && len(r.Machine) < 1000 {
 			f.Add(string(r.Machine), string(r.Config), r.Content["*"], r.Kind == kubelet.CPU)
 		}
 	}

@@ -10,11 +10,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // FuzzParseConfig: any text is decided on, and what is refused starts nowhere.
 func FuzzParseConfig(f *testing.F) {
-	for _, r := range readRecorded(f, filepath.Join(recordings, "cases.jsonl.gz"))[:100] {
+	for _, r := range effort.Some(readRecorded(f, filepath.Join(recordings, "cases.jsonl.gz"))[:100]) {
 		f.Add([]byte(r.Config))
 	}
 	for _, s := range []string{"", "null", "[]", "{", `{"evictionHard":null}`, `{"evictionHard":{}} x`, `{"featureGates":{"MemoryManager":false}}`,
@@ -43,7 +44,7 @@ func FuzzParseConfig(f *testing.F) {
 // FuzzStart: any machine, configuration and files are decided on.
 func FuzzStart(f *testing.F) {
 	for i, r := range readRecorded(f, filepath.Join(recordings, "cases.jsonl.gz")) {
-		if i%5 == 0 {
+		if i%(5*effort.Every(1)) == 0 {
 			f.Add([]byte(r.Machine), []byte(r.Config), []byte(r.Content["*"]), r.Kind == kubelet.CPU, r.Gates != "")
 		}
 	}

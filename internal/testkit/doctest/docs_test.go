@@ -16,13 +16,11 @@ import (
 
 // Every block does what the document says.
 func TestDocuments(t *testing.T) {
+	effort.Long(t) // even one block needs a build of ckpt
 	if testing.Short() {
 		t.Skip("builds ckpt and every Go block")
 	}
 	all := blocks(t)
-	if effort.Quick() { // each Go block is a program to link
-		all = slices.DeleteFunc(all, func(b block) bool { return b.file != "README.md" || b.lang == "go" })
-	}
 	texts := map[string]string{"cmd/ckpt": patientMain}
 	for _, b := range all {
 		if b.lang == "go" {
@@ -52,7 +50,7 @@ func TestDocuments(t *testing.T) {
 		})
 	}
 	for text := range notRun {
-		if !used[text] && !effort.Quick() && runtime.GOOS != "windows" {
+		if !used[text] && runtime.GOOS != "windows" {
 			t.Errorf("no document has the command %q any more", text)
 		}
 	}

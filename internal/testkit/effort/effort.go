@@ -4,8 +4,8 @@
 // tests run as in .ci/run, and the numbers that they pass to this package hold. CKPT_EFFORT=20 tries twenty times as many
 // random cases.
 //
-// Without the variable, -run or a flag of the tests, such as -update, also means an effort of 1. So -run finds its subtest,
-// and no golden is written from a sample. But only the variable lets a test mount a file system or start systemd.
+// Without the variable, -run, -fuzz or a flag of the tests, such as -update, also means an effort of 1. So -run is not limited
+// to the quick sample, and no golden is written from it. But only the variable lets a test mount a file system or start systemd.
 package effort
 
 import (
@@ -21,7 +21,7 @@ import (
 )
 
 // quickShare is the part of the random cases that the quick run tries: one in so many.
-const quickShare = 3
+const quickShare = 10
 
 // configured returns CKPT_EFFORT, or 0 if it is not a positive number.
 func configured() int {
@@ -32,7 +32,7 @@ func configured() int {
 // asksForTests reports whether flags choose tests or cases, or ask for new goldens.
 func asksForTests(flags *flag.FlagSet) (asks bool) {
 	flags.Visit(func(f *flag.Flag) {
-		if f.Name == "test.run" || !strings.HasPrefix(f.Name, "test.") {
+		if f.Name == "test.run" || f.Name == "test.fuzz" || !strings.HasPrefix(f.Name, "test.") {
 			asks = true
 		}
 	})

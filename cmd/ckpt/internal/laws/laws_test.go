@@ -33,7 +33,7 @@ func TestLaws(t *testing.T) {
 	if *onlyKind != "" {
 		kinds = []kubelet.Kind{kubelet.Kind(*onlyKind)}
 	}
-	count := cmp.Or(*cases, effort.Cases(120, 4))
+	count := cmp.Or(*cases, effort.Cases(120, 2))
 	total := map[string]int{}
 	for _, kind := range kinds {
 		samples := samplesByFormat(kind)

@@ -26,19 +26,19 @@ func TestLimits(t *testing.T) {
 		return fmt.Sprintf(`{"policyName":"static","defaultCpuSet":"0","entries":{%q:{%s}},"checksum":1}`, pod, strings.Join(list, ","))
 	}
 	const cutShort, notDecoded = "search for the damage was cut short", "more entries than any node"
-	for _, tt := range effort.Few(2, []struct {
+	for _, tt := range effort.Few(1, []struct {
 		name       string
 		kind       kubelet.Kind
 		file, want string
 	}{
+		{"members in another order", kubelet.CPU,
+			`{"checksum":1,"data":"{\"entries\":{\"p\":{\"c\":\"2\"}},\"defaultCpuSet\":\"0-1\"}","dataChecksum":1}`, "is corrupt"},
 		{"too much work", kubelet.CPU, cpus("pod", 4000), cutShort},
 		{"a large dump", kubelet.Device, devices(10_000), cutShort},
 		{"a large tree", kubelet.Device, strings.TrimSuffix(devices(50_000), "}"), cutShort},
 		{"a long file", kubelet.CPU, cpus("pod", 1) + strings.Repeat(" ", 3<<20), cutShort},
 		{"a long list", kubelet.Device, devices(300_000), notDecoded},
 		{"long paths", kubelet.CPU, cpus(strings.Repeat("p", 100_000), 1000), notDecoded},
-		{"members in another order", kubelet.CPU,
-			`{"checksum":1,"data":"{\"entries\":{\"p\":{\"c\":\"2\"}},\"defaultCpuSet\":\"0-1\"}","dataChecksum":1}`, "is corrupt"},
 	}) {
 		t.Run(tt.name, func(t *testing.T) {
 			c := newTrial(t, tt.kind, input{blob: []byte(tt.file)})

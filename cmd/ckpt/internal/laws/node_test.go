@@ -29,7 +29,7 @@ func newTrialOnNode(t *testing.T, kind kubelet.Kind) *trial {
 }
 
 func TestLawsOnNode(t *testing.T) {
-	for seed := *firstSeed; seed < *firstSeed+effort.Times(40); seed++ {
+	for seed := *firstSeed; seed < *firstSeed+effort.Cases(40, 2); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(uint64(seed), 2))
 			c := newTrialOnNode(t, pick(r, []kubelet.Kind{kubelet.CPU, kubelet.Memory}))

@@ -106,7 +106,7 @@ func recordings() (all []oracle.Row) {
 // hold, because the recordings show only that a kubelet has read the file, and not that it has started.
 func TestRecordedAnswers(t *testing.T) {
 	files, good, refusals := 0, 0, 0
-	for _, row := range effort.Few(12, effort.Sample(recordings())) {
+	for _, row := range effort.Few(8, effort.Sample(recordings())) {
 		files++
 		t.Run(row.Base+" "+row.Name, func(t *testing.T) {
 			c := newTrial(t, kubelet.Kind(row.Kind), input{blob: row.Blob()})

@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 
 func TestSequences(t *testing.T) {
 	const enoughForAllEvents = 20
-	count := cmp.Or(*cases, effort.Cases(60, 2))
+	count := cmp.Or(*cases, effort.Cases(60, 1))
 	counts := map[string]int{}
 	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 		playSequence(t, seed, counts, true /* varies */)
