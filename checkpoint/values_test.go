@@ -26,13 +26,15 @@ type holder[F any] struct {
 }
 
 // storeField writes a value as the field F, and returns what a restarted program loads.
+//
+// The state is a pointer, because Go compiles generic code once for all pointers, but anew for each struct.
 func storeField[F any](t *testing.T, value F) (F, error) {
 	t.Helper()
 	disk := afero.NewMemMapFs()
-	s, err := openOn(disk, checkpoint.Options[holder[F]]{})
+	s, err := openOn(disk, checkpoint.Options[*holder[F]]{})
 	must(t, err)
-	result := s.Update(t.Context(), func(h *holder[F]) error { *h = holder[F]{true, value}; return nil })
-	s, err = openOn(disk, checkpoint.Options[holder[F]]{})
+	result := s.Update(t.Context(), func(h **holder[F]) error { *h = &holder[F]{true, value}; return nil })
+	s, err = openOn(disk, checkpoint.Options[*holder[F]]{})
 	must(t, err)
 	got, err := s.Load()
 	if err != nil || got.Written != (result == nil) {
