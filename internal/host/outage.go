@@ -13,6 +13,8 @@ import (
 type ServiceStatus struct {
 	// Failed is set if the unit's last start has failed, and no new start has begun.
 	Failed bool
+	// Stopped is set if the unit has been stopped, so that it does not start by itself.
+	Stopped bool
 	// Since is the time from the boot until that failure, or zero if it is unknown.
 	Since time.Duration
 }
@@ -36,6 +38,8 @@ func (r *reader) readOutage(ctx context.Context) {
 //   - Failed: its systemd unit has failed, and none of its files has changed since.
 //   - Absent: the unit's status is unknown, and pods run although there is no kubelet process.
 //   - NoOutage: neither applies, or ckpt cannot tell.
+//
+// It also notes in the snapshot whether the unit has been stopped.
 func (r *reader) findOutage(ctx context.Context) node.Outage {
 	isRunningSystem := r.snap.Live && r.opts.Archive == nil
 	if !isRunningSystem || r.snap.Service == "" || r.snap.Kubelet.Running {
@@ -45,6 +49,7 @@ func (r *reader) findOutage(ctx context.Context) node.Outage {
 	if r.opts.AskService != nil {
 		status = r.opts.AskService(ctx, r.opts.Root, r.snap.Service)
 	}
+	r.snap.Kubelet.Stopped = status != nil && status.Stopped
 	seesProcesses := exists(r.files.root, "/proc/1/comm")
 	noKubeletProcess := seesProcesses && r.snap.Process == nil
 	switch {

@@ -87,6 +87,8 @@ type Kubelet struct {
 	// StartedAsConfigured is set if the running kubelet has started with the present binary, flags and configuration.
 	StartedAsConfigured bool
 	Outage              Outage
+	// Stopped is set if systemd reports that the kubelet's unit has been stopped. Archives do not record that.
+	Stopped bool
 }
 
 // Outage is evidence that a kubelet should run and does not. There is no outage while the kubelet is being started, or

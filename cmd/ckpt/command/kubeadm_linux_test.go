@@ -48,7 +48,7 @@ func TestKubeadmWritesMissingConfig(t *testing.T) {
 	const (
 		kubeconfig = "etc/kubernetes/kubelet.conf"
 		join       = `fix +run kubeadm init or kubeadm join`
-		fetch      = `(?s)systemctl stop kubelet.service && .*phase kubelet-config\n.*ckpt verify.*start the kubelet\n.*needs the API server`
+		fetch      = `(?s)systemctl stop kubelet.service\n.*phase kubelet-config\n.*ckpt verify.*start the kubelet\n.*needs the API server`
 	)
 	for _, test := range []struct {
 		title          string

@@ -62,6 +62,7 @@ type advice struct {
 	Actions            []assess.Action
 	// warnings are the codes of the findings for which --strict would fail.
 	warnings []string
+	starts   bool
 }
 
 // followAdvice asks and acts until the answer is no longer bad, or needs a person.
@@ -96,11 +97,7 @@ func (o *operator) followAdvice() {
 		}
 		seen[state], promised, warned = true, said.Simulated, said.warnings
 		oldPolicy := o.cpuPolicy()
-		for _, a := range said.Actions {
-			if !a.Instead {
-				o.take(a, said)
-			}
-		}
+		o.takeSteps(said)
 		o.question = withoutFlag(o.question, "--set") // which the actions have applied
 		o.restartKubelet()
 		if oldPolicy == "none" && o.cpuPolicy() == "static" {
@@ -131,7 +128,7 @@ func (o *operator) requireNoNewWarning(said advice, warned []string) {
 
 func needsPerson(a assess.Action) bool {
 	isFlagEdit := a.Kind == assess.CorrectConfig && a.Flag != ""
-	return (a.Kind == assess.CorrectConfig && !isFlagEdit) || (a.Kind == assess.Manual && a.Run == "")
+	return (a.Kind == assess.CorrectConfig && !isFlagEdit) || (a.Kind == assess.Manual && a.Run == "" && !isStop(a))
 }
 
 func needsPodList(a assess.Action) bool { return strings.Contains(a.Run, "--pods -") }
@@ -177,12 +174,14 @@ func (o *operator) verify() (said advice, isBad bool) {
 		code, out, errs := runCkpt(append([]string{"verify", "--root", dir, "-o", "json"}, o.question...)...)
 		var answer struct {
 			Answers  []advice
+			Kubelets []struct{ Starts bool }
 			Findings []struct{ Code, Severity string }
 		}
 		if err := json.Unmarshal([]byte(strings.ReplaceAll(strings.ReplaceAll(out, " --root "+dir, ""), dir, "")), &answer); err != nil {
 			o.T.Fatalf("verify %q prints %s%s, want JSON", o.question, out, errs)
 		}
 		said, isBad = answer.Answers[0], code == exitBad && len(answer.Answers) == 1
+		said.starts = len(answer.Kubelets) > 0 && answer.Kubelets[0].Starts
 		for _, f := range answer.Findings {
 			if f.Severity == "warning" {
 				said.warnings = append(said.warnings, f.Code)
@@ -228,6 +227,9 @@ func (o *operator) take(a assess.Action, said advice) {
 		}
 		if isCheck(a) {
 			o.check(a, said)
+			return
+		}
+		if isStop(a) {
 			return
 		}
 		// The other manual command moves a directory away.

@@ -107,7 +107,7 @@ func AskService(ctx context.Context, root, unit string) *host.ServiceStatus {
 	if err != nil {
 		return nil
 	}
-	return &host.ServiceStatus{Failed: state.Phase.hasFailed(), Since: state.Since}
+	return &host.ServiceStatus{Failed: state.Phase.hasFailed(), Stopped: state.Phase == Stopped, Since: state.Since}
 }
 
 // bootedWithSystemd reports whether this machine's process 1 is systemd.

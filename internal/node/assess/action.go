@@ -73,6 +73,8 @@ type Action struct {
 	isCheck bool
 	// isCordon is set if the action only keeps new pods off the node.
 	isCordon bool
+	// includesStop is set if the instruction begins with a stop of the kubelet.
+	includesStop bool
 	// when is the phase of an action whose kind does not decide it.
 	when phase
 	// lead and key are the two parts of Text in an action that removes a key. Actions with the same lead share one
@@ -104,6 +106,7 @@ type phase int
 // files, so that ckpt fix adapts the files to the corrected node.
 const (
 	byKind     phase = iota // no phase is given, so it follows from the kind of action
+	halting                 // the unit of a failing kubelet is stopped, so that it does not restart between two steps
 	reviving                // a stopped kubelet is brought up, because the drain needs one
 	recovering              // pods are recreated whose assignments the running kubelet may have forgotten already
 	draining

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // This file makes a procedure look at the node just before it starts the kubelet. The steps were chosen by a simulation,
@@ -93,10 +94,22 @@ func (g startGuard) finalCheck(earlier []Action) []Action {
 
 // askAgainWithPodList returns the step that checks the node with a list of pods, once the advised changes are made.
 func (cmd commands) askAgainWithPodList() Action {
-	a := cmd.check(cmd.releaseFlag(), true /* freshPodList */)
-	podsRunWithoutKubelet := !cmd.Node.Kubelet.Running && cmd.Node.Running.HasRunningPods()
-	if podsRunWithoutKubelet && !cmd.Planned {
-		a.note = "stop the kubelet's service first, or the kubelet may restart by itself before you have seen the new answer"
+	return cmd.check(cmd.releaseFlag(), true /* freshPodList */)
+}
+
+// stopUnit returns the step that keeps a failing kubelet from restarting by itself. A start undoes it.
+func (cmd commands) stopUnit() Action {
+	a := Action{Kind: Manual, Text: "stop the kubelet's service", when: halting, undo: new(startKubeletAction())}
+	a.note = "a failing kubelet is restarted every few seconds, so without the stop it could start before the other steps are done"
+	switch {
+	case cmd.lacksLiveEvidence(): // the kubelet may still be working with its earlier settings
+		a.Text = "stop the kubelet's service if it is failing"
+	case cmd.Node.Service != "" && cmd.Node.ManualStop == "":
+		a.Run = "sudo systemctl stop " + termtext.ShellWord(cmd.Node.Service)
+		a.Text = a.Run
+	}
+	if !cmd.isOnNode() && !cmd.Several {
+		a.Text = onNode + a.Text
 	}
 	return a
 }

@@ -3,7 +3,6 @@ package assess
 import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // kubeadmConfigAction returns the action that brings back the kubelet's missing or empty configuration file.
@@ -33,17 +32,7 @@ func (cmd commands) fetchConfigAction() Action {
 	a.note = "kubeadm needs the API server, which may be down if this node is the only control plane. " +
 		"An earlier upgrade may have left a copy of the file below /etc/kubernetes/tmp. " +
 		"The ConfigMap lacks any edits that were made on this node, so run ckpt verify before the kubelet's next start"
-	instruction := "put the file back, or have kubeadm write it from the cluster's ConfigMap"
-	// A failing kubelet would start within seconds, before the new settings are checked. A working one has to stay up.
-	if !cmd.Node.Kubelet.Running {
-		a.undo = new(startKubeletAction())
-		if cmd.Node.Service == "" {
-			instruction = "stop the kubelet's service, and then " + instruction
-		} else {
-			command = "sudo systemctl stop " + termtext.ShellWord(cmd.Node.Service) + " && " + command
-		}
-	}
-	a.Text = instruction + ": " + command
+	a.Text = "put the file back, or have kubeadm write it from the cluster's ConfigMap: " + command
 	if !cmd.isOnNode() {
 		a.Text = onNode + a.Text
 	}

@@ -99,6 +99,7 @@ func (ch badFileCheck) candidates(p problem.Problem) []candidate {
 func (ch badFileCheck) moveDirectoryAction(file string) Action {
 	at := ch.command.statePath(file)
 	return Action{Kind: Manual, File: file, Text: "stop the kubelet and move the directory away", Run: "sudo mv " + at + " " + at + ".old",
+		includesStop: true,
 		effect: func(n *node.Snapshot) {
 			// afterActions gives an effect its own copy of n.Files, but the other maps are shared with the original snapshot.
 			n.Directories = maps.Clone(n.Directories)

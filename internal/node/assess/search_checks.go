@@ -9,6 +9,10 @@ func (out *solution) addChecks(t *trial) {
 		acceptsLoss:  slices.ContainsFunc(t.steps, func(st step) bool { return st.letsLossHappen || st.deletesNeededFile() }),
 		needsPodList: slices.ContainsFunc(out.actions, func(a Action) bool { return a.isCheck }),
 	}
+	// A doubt that no step can settle must not keep down a kubelet that only these steps have stopped.
+	if out.stop != nil && t.isVerifiable() && !guard.needsPodList && t.fixed.evidence().gap() != nil {
+		guard.acceptsLoss = true
+	}
 	out.actions = guard.guarded(t.withFixAfterEviction(out.actions, guard.needsPodList))
 	for i := range out.problems {
 		out.problems[i].Actions = guard.guarded(t.withFixAfterEviction(out.problems[i].Actions, guard.needsPodList))

@@ -151,6 +151,11 @@ func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) 
 		fix.effect = func(n *node.Snapshot) { maps.Copy(n.Files, repair.written.Input.Files) }
 		needs = append(needs, fix)
 	}
+	if repair.needsStopFirst(repair.actions()) {
+		stop := x.node.command.stopUnit()
+		stop.undo = nil // the start is among these steps
+		needs = slices.Insert(needs, 0, stop)
+	}
 	needs = append(needs, startKubeletAction())
 	for i := range needs {
 		needs[i].when = reviving

@@ -14,6 +14,8 @@ import (
 type solution struct {
 	problems []Problem
 	actions  []Action
+	// stop has the first of the actions if that stops a failing kubelet.
+	stop []Action
 	// separate are the node's other problems if the question is about one file. The actions solve them too. nodeStops is set if
 	// any problem of that node stops the kubelet.
 	separate  []Problem
@@ -103,6 +105,10 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 	if fix == nil && len(withoutFix) > 0 && t.isPodListWorthAsking() && !unchangedNode.mayLackAPIServer() {
 		out.actions = append(out.actions, unchangedNode.command.askAgainWithPodList())
 	}
+	if t.needsStopFirst(unchangedNode.command.withOtherSettings(out.actions)) {
+		out.stop = []Action{unchangedNode.command.stopUnit()}
+		out.actions = slices.Concat(out.stop, out.actions)
+	}
 	if t.isVerifiable() {
 		out.notes = addOnce(out.notes, t.fixed.evict.pinningNote())
 	}
@@ -117,7 +123,10 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 func (out *solution) addProblems(t *trial, fix, closing []Action) {
 	for _, o := range t.met {
 		described := t.describe(o, fix)
-		// A problem's own actions must be complete, so those that take pods off the node also bring them back.
+		// A problem's own actions must be complete. So they begin with the stop, and they undo it and any drain.
+		if len(described.Actions) > 0 {
+			described.Actions = slices.Concat(out.stop, described.Actions)
+		}
 		if undoingActions(described.Actions) != nil {
 			described.Actions = withoutRepeats(append(described.Actions, closing...))
 		}

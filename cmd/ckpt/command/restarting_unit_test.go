@@ -1,0 +1,83 @@
+package command
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+func isStop(a assess.Action) bool {
+	return a.Kind == assess.Manual && (strings.Contains(a.Run, "systemctl stop ") || strings.Contains(a.Text, "stop the kubelet's service"))
+}
+
+func isRepair(a assess.Action) bool {
+	return slices.Contains([]assess.Kind{assess.RunFix, assess.SetConfig, assess.RemoveConfig, assess.OnlineCPUs, assess.RestoreFile}, a.Kind)
+}
+
+// takeSteps carries out some advice. If the kubelet is failing, its unit restarts after every step until a step stops it. Such a
+// start must not harm a pod that the remaining steps would have protected.
+func (o *operator) takeSteps(said advice) {
+	steps := withoutAlternatives(said.Actions)
+	isFailing := !o.kubeletRuns && !said.starts && len(o.question) == 0
+	for i, a := range steps {
+		o.take(a, said)
+		isFailing = isFailing && !isStop(a) && !isStart(a) && a.Kind != assess.RunFix
+		if !isFailing || !slices.ContainsFunc(steps[i+1:], isRepair) {
+			continue
+		}
+		now, isBad := o.verify()
+		if now.starts && isBad && slices.ContainsFunc(now.Actions, isRepair) {
+			o.T.Errorf("after %q, systemd starts the kubelet, and pods are harmed:\n%s", a.Text, &o.log)
+		}
+		isFailing = !now.starts
+	}
+}
+
+// nodeWithUnit returns a node with running pods, whose kubelet is started by kubelet.service.
+func nodeWithUnit(t *testing.T, dropIn string) *fakenode.Node {
+	n := newFakeNode(t)
+	n.LaunchWithFlags("--v=2", dropIn)
+	unit := n.Others
+	n.StartContainers()
+	maps.Copy(n.Others, unit)
+	return n
+}
+
+func TestFailingKubeletIsStoppedOnlyIfItsStartCouldHarm(t *testing.T) {
+	const badReservation, badSyntax = `reservedSystemCPUs: "0-99"`, "a: b: c"
+	for title, c := range map[string]struct {
+		dropIn             string
+		fileIsLost, noPods bool
+		wantStop           bool
+	}{
+		"a wrong setting":                 {dropIn: badReservation},
+		"a wrong setting and a lost file": {dropIn: badReservation, fileIsLost: true, wantStop: true},
+		"the same without pods":           {dropIn: badReservation, fileIsLost: true, noPods: true},
+		"a syntax error":                  {dropIn: badSyntax, wantStop: true},
+		"a syntax error without pods":     {dropIn: badSyntax, noPods: true},
+	} {
+		t.Run(title, func(t *testing.T) {
+			n := nodeWithUnit(t, c.dropIn)
+			if c.fileIsLost {
+				delete(n.Files, fakenode.MemoryFile)
+			}
+			if c.noPods {
+				maps.DeleteFunc(n.Others, func(name, _ string) bool {
+					return strings.HasPrefix(name, "sys/fs/cgroup/kubepods.slice/") || strings.Contains(name, "/containers/")
+				})
+				n.Others["sys/fs/cgroup/cgroup.procs"], n.Others["sys/fs/cgroup/kubepods.slice/cgroup.events"] = "", "populated 0\n"
+			}
+			o := newOperator(n, nil)
+			said, _ := o.verify()
+			steps := withoutAlternatives(said.Actions)
+			if isStop(steps[0]) != c.wantStop || (c.wantStop && !isStart(steps[len(steps)-1])) {
+				t.Errorf("want a stop first and a start last: %t\n%s", c.wantStop, &o.log)
+			}
+			o.followAdvice()
+		})
+	}
+}
