@@ -11,6 +11,9 @@
 // Some runs have flags such as --config or --only, or reach the files by a second name of their directory. The fake kubelet
 // always starts with the node's own settings and all its files.
 //
+// The node does not wait. After every event and every step, systemd restarts a kubelet that is in a crash loop. In some
+// sequences, an operator follows the printed steps, and no such restart between two of them may harm a pod.
+//
 // A fix that always refused would obey these laws, so the tests also demand each repair that they know to be possible.
 //
 // The tests see only the command's output, its calls of systemctl, and the files. They share no code with the planner. Only

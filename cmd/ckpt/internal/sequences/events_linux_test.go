@@ -105,6 +105,7 @@ func (n *node) damage(name string) {
 func (n *node) spoil(name string, result file, how fault) {
 	n.faults[result] = how
 	n.write(name, result)
+	n.letTimePass()
 }
 
 // legible returns a file without the damage to its syntax, as a person would still read it.

@@ -196,6 +196,13 @@ func (n *node) checkKubeletComesBack(r *run) {
 	if r.started() && n.unit != running && (r.code == 0 || (r.unitBefore == running && !r.undo)) {
 		n.t.Error("law 3: the kubelet does not start with the files that fix left")
 	}
+	// A plan that was only shown may have the start as one of its own steps.
+	if n.unit == stopped && !r.boot && !r.plans("start") {
+		n.counts["endings with a stopped unit"]++
+		if !matches(r.output, `(?s)the kubelet (is|was left) stopped.*systemctl start kubelet`) {
+			n.t.Error("law 3: the kubelet is stopped, and fix does not say that or how to start it")
+		}
+	}
 }
 
 func (n *node) checkJobIsFinished(r *run) {
@@ -342,6 +349,9 @@ func (n *node) checkNoEditIsSealed(r *run, name string) {
 // checkPossibleRepair demands success if the request can repair everything that is wrong with the node.
 func (n *node) checkPossibleRepair(r *run) {
 	if r.undo || r.otherRelease || r.override.disagrees() || !r.isConfirmed() || (r.boot && (n.podsRun || r.unitBefore != stopped)) {
+		return
+	}
+	if r.before[configFile] != n.original[configFile] {
 		return
 	}
 	var broken []string

@@ -27,6 +27,8 @@ const (
 
 	cpuFile, memoryFile, deviceFile = fakenode.CPUFile, fakenode.MemoryFile, fakenode.DeviceFile
 
+	configFile = "config.yaml"
+
 	gonePod = "f0e1d2c3-7a41-4b0c-9e55-6d8a0c1b2e47" // was deleted, but still has an entry in the CPU file
 )
 
@@ -59,7 +61,7 @@ type node struct {
 	podsRun   bool
 	podNames  map[string]string // by UID
 	memoryKiB int               // of NUMA node 1
-	original  files             // the containers have what these files assign
+	original  files             // the containers have what these files assign, and the kubelet accepts no other configuration
 
 	mu        sync.Mutex // held by the test, except while ckpt runs
 	current   *run
@@ -267,7 +269,7 @@ func (n *node) fitsMachine(memory file) bool {
 }
 
 func (n *node) startsWith(all files) bool {
-	return n.accepts(cpuFile, all[cpuFile]) && n.accepts(memoryFile, all[memoryFile])
+	return all[configFile] == n.original[configFile] && n.accepts(cpuFile, all[cpuFile]) && n.accepts(memoryFile, all[memoryFile])
 }
 
 // harmedBy returns the running containers that lose their assignment if a kubelet starts with a file.

@@ -48,7 +48,8 @@ func TestSequences(t *testing.T) {
 
 // events are what the laws count. A law about an event that never happens would pass without a check.
 var events = []string{"runs", "writes", "changed assignments", "harmful starts", "kills", "undone writes", "reseals", "demanded repairs",
-	"writes for other settings", "writes for one manager", "writes by a second name", "accepted starts after an undo"}
+	"writes for other settings", "writes for one manager", "writes by a second name", "accepted starts after an undo",
+	"endings with a stopped unit", "followed steps"}
 
 func TestRareSequences(t *testing.T) {
 	for _, seed := range effort.Few(1, []int{
@@ -66,6 +67,9 @@ func playSequence(t *testing.T, seed int, counts map[string]int, varies bool) {
 		n := newNode(t, seed, counts, varies)
 		n.mu.Lock()
 		defer n.mu.Unlock()
+		if n.sometimes(3) {
+			n.playMistake()
+		}
 		for range 3 {
 			n.playIncident()
 		}
@@ -142,6 +146,7 @@ func (n *node) interfere() {
 	case 7:
 		n.shrinkMemory()
 	}
+	n.letTimePass()
 }
 
 // request is one form of ckpt fix.
@@ -281,9 +286,11 @@ func (n *node) fix(q request) *run {
 	}
 	n.execute(r)
 	if r.killed() {
+		n.letTimePass()
 		r = &run{request: q, resumes: r}
 		n.execute(r)
 	}
+	n.letTimePass()
 	return r
 }
 

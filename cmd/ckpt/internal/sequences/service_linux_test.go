@@ -115,6 +115,20 @@ func (n *node) stopKubelet() {
 	n.setUnit(stopped)
 }
 
+// letTimePass has systemd restart a kubelet that is in a crash loop, as with Restart=always. It reports whether the kubelet has
+// come up. A unit in the state failed has no such setting, or has reached its limit of restarts.
+func (n *node) letTimePass() (cameUp bool) {
+	if n.unit != crashLooping {
+		return false
+	}
+	n.startKubelet()
+	if n.unit == running {
+		n.t.Log("systemd restarts the kubelet, which comes up")
+		n.counts["restarts by systemd"]++
+	}
+	return n.unit == running
+}
+
 // startKubelet starts the kubelet, which comes up if it accepts its files. The containers stay as they are.
 func (n *node) startKubelet() {
 	if n.unit == running {
