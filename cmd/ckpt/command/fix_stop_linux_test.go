@@ -221,3 +221,18 @@ func TestBootRepairsAFileFromTheFuture(t *testing.T) {
 	}
 	says(t, "fix --boot --root host", exitGood, "wrote "+fakenode.CPUFile)
 }
+
+// systemd goes on restarting the kubelet. Once the configuration is right, the kubelet would start without the memory file.
+func TestStepsAfterAFailedStartFirstStopTheUnit(t *testing.T) {
+	damagedNode(t, "activating auto-restart", func(n *fakenode.Node) {
+		n.Config["featureGates"] = fakenode.GatesOn("NodeSwop")
+		delete(n.Files, fakenode.MemoryFile)
+	})
+	putScript(t, "on-start", `printf 'LoadState=loaded\nActiveState=activating\nSubState=auto-restart\n' >state`)
+	_, out, errs := run(0, nil, "fix", "--yes", "--root", "host", namedCPUFile)
+	_, steps, _ := strings.Cut(errs, "take these steps:\n")
+	if first, _, _ := strings.Cut(steps, "\n"); !strings.Contains(first, "systemctl stop kubelet") {
+		t.Errorf("want steps that begin with a stop:\n%s%s", out, errs)
+	}
+	wantVerbs(t, "stop start")
+}
