@@ -29,7 +29,7 @@ func ForNode(ctx context.Context, r Request, snap *node.Snapshot) (Plan, error) 
 	if err != nil {
 		return plan, err
 	}
-	if snap.Kubelet.Running && plan.Live {
+	if snap.Kubelet.Running && (plan.Live || snap.Running.Idle()) { // pods that have yet to return may need a file too
 		plan.unsettled = snap.Running.MayBeChanging()
 		plan.onceStopped = func(ctx context.Context) (Plan, error) {
 			return r.planForNode(ctx, v.with(node.WithKubeletStopped))
