@@ -12,6 +12,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // currentReleases are the kubelets that the judge tries by default.
@@ -48,9 +50,12 @@ func (j *judge) run(trials string, seed uint64) (err error) {
 	interrupt := make(chan os.Signal, 1)
 	signal.Notify(interrupt, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	go func() {
-		<-interrupt
+		received := <-interrupt
+		for received == syscall.SIGPIPE && !isOutputClosed() { // any broken connection raises it too
+			received = <-interrupt
+		}
 		j.lock.Lock() // for good: no node is added, and no broken trial is counted
-		exit(errors.Join(errors.New("interrupted"), j.tally.print(os.Stdout), cleanUp()))
+		exit(errors.Join(fmt.Errorf("interrupted: %s", received), j.tally.print(os.Stdout), cleanUp()))
 	}()
 	if err := j.up(0, ""); err != nil {
 		return err
@@ -68,6 +73,12 @@ func (j *judge) run(trials string, seed uint64) (err error) {
 	minutes := time.Since(began).Minutes()
 	fmt.Printf("\n%d trials in %.1f minutes: %.1f a minute, recorded in %s\n", len(j.tally), minutes, float64(len(j.tally))/minutes, j.recordings)
 	return errors.Join(append(failures, j.tally.print(os.Stdout))...)
+}
+
+func isOutputClosed() bool {
+	output := []unix.PollFd{{Fd: int32(syscall.Stdout)}}
+	unix.Poll(output, 0) // if it fails, the next line of output raises the signal again
+	return output[0].Revents&(unix.POLLERR|unix.POLLHUP) != 0
 }
 
 // work tries one planned node after the other in the same place of the cluster.
