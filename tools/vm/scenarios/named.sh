@@ -61,3 +61,9 @@ check 'a rebuild after another pod has got the CPU of a completed init container
 	edit "$take_init_cpu"; exits 0 ckpt fix --reseal --allow-loss --yes $CPU
 	mark; : >$CPU
 	exits 0 ckpt fix --yes; says "completed init containers"; same'
+
+check 'a named file is rebuilt, also if it is named twice' '
+	: >$CPU; exits 0 ckpt fix --yes $CPU $K/./cpu_manager_state; says "is running"; same'
+check 'a named file that is missing' '
+	rm $CPU; exits 1 ckpt verify $CPU
+	exits 0 ckpt fix --yes $CPU; says "is running"; same'

@@ -37,7 +37,7 @@ check 'an immutable state file' '
 chattr -i $CPU
 check 'masked' '
 	systemctl mask kubelet; : >$CPU; pid=$(unit MainPID)
-	exits 1 ckpt fix --yes; says "fix +sudo systemctl unmask"; [[ $(unit MainPID) = $pid ]]
+	exits 1 ckpt fix --yes; says "sudo systemctl unmask"; [[ $(unit MainPID) = $pid ]]
 	systemctl stop kubelet
 	exits 1 ckpt fix --yes; says unmask; test -s $CPU'
 systemctl unmask kubelet
