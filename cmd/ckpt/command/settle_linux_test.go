@@ -138,14 +138,36 @@ func setRunning(t *testing.T, root, uid string, runs bool) {
 // The kubelet drops a pod that is deleted by force from the CPU file first, and then from allocated_pods_state.
 func TestCheckWaitsForAPodThatIsDeletedByForce(t *testing.T) {
 	for delay, want := range effort.FewOf(1, map[time.Duration]exitCode{1200 * time.Millisecond: exitGood, time.Hour: exitBad}) {
-		for _, files := range [][]string{nil, {namedCPUFile}, {namedCPUFile, namedCPUFile}} {
+		for _, args := range [][]string{nil, {namedCPUFile}, {"-o", "json", namedCPUFile}} {
 			flags, secondWrite := nodeWithPodDeletedByForce(t)
-			code, said, waited := verifyDuring(t, delay, secondWrite, append(flags, files...))
+			code, said, waited := verifyDuring(t, delay, secondWrite, append(flags, args...))
 			if code != want || waited == 0 || waited > System().settleTime {
-				t.Errorf("%q: exit code %d after %v, want %d after one wait:\n%s", files, code, waited, want, said)
+				t.Errorf("%q: exit code %d after %v, want %d after one wait:\n%s", args, code, waited, want, said)
 			}
 		}
 	}
+}
+
+// The files are assessed one after another here, because the fake clock stands still while a goroutine waits for a mutex.
+func TestFilesOfOneNodeWaitOnce(t *testing.T) {
+	flags, _ := nodeWithPodDeletedByForce(t)
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(fakenode.LongAgo.Add(15 * time.Second)))
+		o := &verifyOptions{}
+		o.env, o.root = Env{settleTime: 2 * time.Second}, flags[1]
+		cmd := newVerify(o.env)
+		cmd.SetContext(t.Context())
+		nodes := &fileNodes{o: o, cmd: cmd}
+		began := time.Now()
+		for range 2 {
+			if result, err := nodes.assessFile(namedCPUFile); err != nil || result.Outcome != exitBad {
+				t.Fatalf("want a bad answer, got error %v", err)
+			}
+		}
+		if waited := time.Since(began); waited != o.env.settleTime {
+			t.Errorf("waited %v, want %v", waited, o.env.settleTime)
+		}
+	})
 }
 
 // nodeWithPodDeletedByForce returns the flags for a node between the kubelet's two writes, and a function that makes the second.
