@@ -53,7 +53,7 @@ func TestHintsForFiles(t *testing.T) {
 	says(t, "verify n/-old/edited --kubelet 1.36,1.37", exitBad, " ckpt fix n/-old/edited\n")
 	says(t, "verify n/-old/edited --kubelet 1.13", exitBad, "kubelet 1.13")
 	says(t, "explain --root n --kubelet 1.36 -- -old/edited", exitBad, " ckpt fix --root n --kubelet 1.36 ./-old/edited\n")
-	says(t, "explain --root n --kubelet current --only cpu /var/lib/kubelet/"+fakenode.CPUFile, exitBad, " sudo ckpt fix --root n --only cpu --kubelet 1.37\n")
+	says(t, "explain --root n --kubelet current --only cpu /var/lib/kubelet/"+fakenode.CPUFile, exitBad, " sudo ckpt fix --root n --only cpu\n")
 }
 
 func TestAdviceRestoresTheCopyForOlderKubelets(t *testing.T) {

@@ -47,6 +47,7 @@ func TestAdvisedCommandsGetFurther(t *testing.T) {
 			followAdvice(sub, s, "verify "+path)
 			followAdvice(sub, s, "fix "+path)
 		}
+		followAdvice(sub, s, "explain NODE/var/lib/kubelet/"+fakenode.CPUFile)
 		return ""
 	})
 }
@@ -113,7 +114,7 @@ func TestAdviceIsForTheGivenPath(t *testing.T) {
 func TestNamedFileNeedsTheSameConsent(t *testing.T) {
 	copyExample(t)
 	setContent(t, exampleFile, "")
-	for _, command := range []string{"verify ", "fix --yes "} {
+	for _, command := range []string{"verify ", "explain ", "fix --yes "} {
 		says(t, command+exampleFile, exitBad, "ckpt fix "+exampleFile+" --allow-loss\n")
 	}
 	says(t, "fix --yes --allow-loss "+exampleFile, exitGood, "impact", "Done: wrote")

@@ -50,6 +50,10 @@ func (f File) writeExplanation(p *page.Page, o Options) {
 		p.Line()
 		p.Rows(rows...)
 	} else {
+		if f.OnNode != nil && len(f.OnNode.Main.Fix) > 0 { // only the node shows which steps work, and what they cost
+			ofNode := f.OnNode.Main
+			a.Fix, a.Costs, a.Notes, a.Choices, a.KeepEdit = ofNode.Fix, ofNode.Costs, ofNode.Notes, nil, f.OnNode.KeepEdit
+		}
 		p.Answer(styleOf(&a), f.firstLine(&a), f.explanationRows(&a, o)...)
 	}
 	if f.Driver != nil {
