@@ -236,3 +236,13 @@ func TestStepsAfterAFailedStartFirstStopTheUnit(t *testing.T) {
 	}
 	wantVerbs(t, "stop start")
 }
+
+func TestNarrowFixNamesThePodsOfAnotherMissingFile(t *testing.T) {
+	serviceNode(t, "active running", func(n *fakenode.Node) {
+		delete(n.Files, fakenode.CPUFile)
+		delete(n.Files, fakenode.MemoryFile)
+	})
+	for _, scope := range []string{namedCPUFile, namedCPUFile + " /var/lib/kubelet/" + fakenode.DeviceFile} {
+		says(t, "fix --dry-run --allow-loss --root host "+scope, exitBad, "memory_manager_state is missing; this affects prod/cache-0 and prod/upf-0")
+	}
+}

@@ -46,7 +46,7 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 	case isDirectory:
 		d.cause = whatPodsHave + " that a new " + p.File + " would not list"
 	case ch.canRebuild(p): // ckpt fix can supply the entries, so the pods need not be named
-		d.cause = p.File + " is missing"
+		d.cause, d.omitsPods = p.File+" is missing", len(p.Pods) > 0
 	default:
 		d.cause = p.File + " is missing, and " + whatPodsHave
 	}

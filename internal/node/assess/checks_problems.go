@@ -29,6 +29,8 @@ type Problem struct {
 	gates []problem.Problem
 	// note is printed among the answer's notes. It can be an alternative to the problem's actions, for example.
 	note string
+	// omitsPods is set if the words do not name the affected pods, because ckpt fix can prevent the loss.
+	omitsPods bool
 }
 
 // Message describes the problem without the rest of its answer.
@@ -191,7 +193,7 @@ func (ch checker) describeLoss(p problem.Problem) string {
 	if p.File != "" && ch.Node.IsBroken(p.File) { // the problem's own words are only about the file
 		text += "; " + lossClause(ch.Node, p.File, p.Pods)
 	}
-	if len(p.Pods) > maxNamedPods {
+	if len(p.Pods) > maxNamedPods || described.omitsPods {
 		text += "; this affects " + namedPods(ch.Node, p.Pods)
 	}
 	return text

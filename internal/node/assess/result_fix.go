@@ -145,7 +145,11 @@ func acceptedLosses(earlier map[string][]startup.Holder, plan *remedy.Plan) map[
 func (f *Fix) UnsolvedLosses() (losses []string) {
 	for _, p := range f.unsolvedProblems() {
 		d := f.After.mainChecker().describe(p)
-		losses = addOnce(losses, "not solved by this fix: "+d.lossOnceStarted())
+		text := "not solved by this fix: " + d.lossOnceStarted()
+		if d.omitsPods {
+			text += "; this affects " + namedPods(f.After.Snapshot, p.Pods)
+		}
+		losses = addOnce(losses, text)
 	}
 	return losses
 }
