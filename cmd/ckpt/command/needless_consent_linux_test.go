@@ -34,13 +34,7 @@ func TestPolicyThatAssignsNothingHasNothingToLose(t *testing.T) {
 		for _, file := range files {
 			n.Files[file] = nil
 		}
-		// The Guaranteed pod's container is crashing, and the runtime has no record of it.
-		maps.DeleteFunc(n.Others, func(name, text string) bool {
-			return strings.Contains(name, "config.json") && strings.Contains(text, dbUID)
-		})
-		flags := n.write(false)
-		setRunning(t, flags[1], dbUID, false)
-		if out := requireRepairWithoutConsent(t, flags, "--yes"); strings.Contains(out, "recreate") {
+		if out := requireRepairWithoutConsent(t, n.withCrashingDB(), "--yes"); strings.Contains(out, "recreate") {
 			t.Errorf("fix advises recreating a pod:\n%s", out)
 		}
 	}
@@ -104,4 +98,24 @@ func TestFileThatAScriptMayDeleteIsRepaired(t *testing.T) {
 		t.Errorf("verify exits with %d, want 3 and %q:\n%s", code, want, out)
 	}
 	requireRepairWithoutConsent(t, []string{"--root", dir}, "--yes")
+}
+
+// Even under the static policy, a container that requests half a CPU has no exclusive CPUs to lose.
+func TestCrashingContainerWithoutWholeCPUsNeedsNoConsent(t *testing.T) {
+	n := newPodNode(t, podNeeds{pinned: true})
+	n.EditAllocated(func(pods map[string]kubelet.PodResources) {
+		resources := pods[dbUID].ContainerResources["app"]
+		resources.Requests["cpu"], _ = kubelet.ParseQuantity("500m")
+		resources.Limits["cpu"] = resources.Requests["cpu"]
+	})
+	n.Files[fakenode.CPUFile] = nil
+	requireRepairWithoutConsent(t, n.withCrashingDB(), "--yes")
+}
+
+// withCrashingDB writes the node with prod/db's container between two restarts. The runtime has no record of that container.
+func (n *podNode) withCrashingDB() (flags []string) {
+	maps.DeleteFunc(n.Others, func(name, text string) bool { return strings.Contains(name, "config.json") && strings.Contains(text, dbUID) })
+	flags = n.write(false)
+	setRunning(n.T, flags[1], dbUID, false)
+	return flags
 }

@@ -279,15 +279,20 @@ func isUnlistedInit(container string, admitted kubelet.PodResources) bool {
 // needs an entry only so that the kubelet assigns it no new CPUs. It gets podCPUs, the exclusive CPUs of the pod's other containers.
 // Any other container gets no CPUs. An ambiguity is recorded if it is waiting to restart, or may have had exclusive CPUs.
 func (inf *Inferred) inferEndedWithoutRecord(a Assignment, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) Assignment {
-	if a.Restarts {
-		why := fmt.Sprintf("container %q is waiting to restart, and the runtime has no record of its CPUs and memory", a.Container)
-		inf.addAmbiguity(a.Pod, a.Container, why)
-		return a
-	}
 	resources, listed := admitted.ContainerResources[a.Container]
 	const needsLimit = true // a request counts only if it has an equal limit
 	requested := WholeCPUs(resources, needsLimit)
-	if listed && requested == 0 { // it ran in the shared pool
+	ranInSharedPool := listed && requested == 0
+	if a.Restarts {
+		doubt := Ambiguity{Pod: a.Pod, Container: a.Container}
+		doubt.Why = fmt.Sprintf("container %q is waiting to restart, and the runtime has no record of its CPUs and memory", a.Container)
+		if ranInSharedPool {
+			doubt.onlyFile = kubelet.Memory
+		}
+		inf.Ambiguities = append(inf.Ambiguities, doubt)
+		return a
+	}
+	if ranInSharedPool {
 		return a
 	}
 	wasInitContainer := isUnlistedInit(a.Container, admitted) || inf.wereReusedByPod(requested, podCPUs)
