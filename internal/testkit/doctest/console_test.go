@@ -105,8 +105,10 @@ func runConsole(t *testing.T, b block, used map[string]bool) {
 	if run == nil {
 		return
 	}
+	node := filepath.Join(t.TempDir(), "node")
 	// The exit code is that of the last command, which may well be a failure.
-	out, _ := shell(strings.ReplaceAll(script.String(), "/tmp/node", filepath.Join(t.TempDir(), "node")))
+	out, _ := shell(strings.ReplaceAll(script.String(), "/tmp/node", node))
+	out = strings.ReplaceAll(out, node, "/tmp/node")
 	outputs := strings.Split(out, "\n"+mark+"\n")
 	if len(outputs) != len(run)+1 {
 		t.Fatalf("the shell stopped early and printed\n%s", out)
