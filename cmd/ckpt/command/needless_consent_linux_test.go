@@ -114,7 +114,9 @@ func TestCrashingContainerWithoutWholeCPUsNeedsNoConsent(t *testing.T) {
 
 // withCrashingDB writes the node with prod/db's container between two restarts. The runtime has no record of that container.
 func (n *podNode) withCrashingDB() (flags []string) {
-	maps.DeleteFunc(n.Others, func(name, text string) bool { return strings.Contains(name, "config.json") && strings.Contains(text, dbUID) })
+	maps.DeleteFunc(n.Others, func(name, text string) bool {
+		return strings.Contains(name, "config.json") && strings.Contains(text, dbUID)
+	})
 	flags = n.write(false)
 	setRunning(n.T, flags[1], dbUID, false)
 	return flags

@@ -57,6 +57,7 @@ func TestFailingKubeletIsStoppedOnlyIfItsStartCouldHarm(t *testing.T) {
 		"a wrong setting":                 {dropIn: badReservation},
 		"a wrong setting and a lost file": {dropIn: badReservation, fileIsLost: true, wantStop: true},
 		"the same without pods":           {dropIn: badReservation, fileIsLost: true, noPods: true},
+		"a wrong setting and policy":      {dropIn: badReservation + "\ncpuManagerPolicy: none", fileIsLost: true, wantStop: true},
 		"a syntax error":                  {dropIn: badSyntax, wantStop: true},
 		"a syntax error without pods":     {dropIn: badSyntax, noPods: true},
 	} {

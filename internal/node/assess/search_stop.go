@@ -3,6 +3,7 @@ package assess
 import (
 	"slices"
 
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -53,17 +54,24 @@ func (t *trial) mayStartAtRisk(done, remaining []Action) bool {
 		return false
 	}
 	at := newChecker(prepared)
-	var losses []problem.Problem
+	var failures, losses []problem.Problem
 	for _, p := range at.harmfulProblems() {
 		switch {
 		case p.Stops && !t.isCorrectedOnTrust(p, done):
-			return false
+			failures = append(failures, p)
 		case !p.Stops && !t.letsHappen(p):
 			losses = append(losses, p)
 		}
 	}
-	if len(losses) > 0 {
+	// An operator who takes back the whole faulty edit also ends the conflicts between the new settings and the state files.
+	survivesRevert := func(p problem.Problem) bool {
+		return !isOneOf(p, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory)
+	}
+	if len(losses) > 0 && !slices.ContainsFunc(failures, survivesRevert) {
 		return true
+	}
+	if len(failures) > 0 {
+		return false
 	}
 	n := at.Node
 	isInUse := hasAssignments(n) || (n.HadPods && len(n.Files) > 0)
