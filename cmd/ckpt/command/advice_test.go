@@ -160,7 +160,7 @@ func TestAdvice(t *testing.T) {
 			n.Config["cpuManagerPolicy"] = "Static"
 		}},
 			exitBad, "set cpuManagerPolicy: static\n  then   sudo ckpt fix --root"},
-		{fakenode.Situation{Title: "missing directory of drop-ins", Make: withExtraArgs("--config-dir=/nope")}, exitBad, "fix    correct /nope\n"},
+		{fakenode.Situation{Title: "missing directory of drop-ins", Make: withExtraArgs("--config-dir=/nope")}, exitBad, "then   correct /nope\n"},
 		{fakenode.Situation{Title: "pods without directories", Make: func(n *fakenode.Node) {
 			n.StartContainers()
 			maps.DeleteFunc(n.Others, func(name, _ string) bool { return strings.HasPrefix(name, "var/lib/kubelet/pods/") })

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -22,6 +23,9 @@ func withDropIn(yaml string) func(*fakenode.Node) {
 }
 
 // The advice for a fault of the configuration names its file and its field, flag or position, and nothing else.
+// stopAndStart matches the steps around a correction that ckpt has to see before the kubelet may start. Its group is that correction.
+var stopAndStart = regexp.MustCompile(`  fix    on the node: .*stop .*\n  then   (.* correct .*\n)  then   sudo ckpt verify\n  then   .*start the kubelet\n`)
+
 func TestAdviceNamesTheFault(t *testing.T) {
 	const inMain, inDropIn, inDefaults = "in /var/lib/kubelet/config.yaml ", "in /etc/kubelet.d/90-site.conf ", "in /etc/default/kubelet "
 	const remove = inDefaults + "correct or remove "
@@ -96,6 +100,7 @@ func TestAdviceNamesTheFault(t *testing.T) {
 			code, out, errs := run(0, nil, s.CommandLine(dir, "verify")...)
 			out = strings.ReplaceAll(out, " --root "+dir, "")
 			want := "\n  fix    " + strings.Join(test.want, "\n  then   ") + "\n"
+			out = stopAndStart.ReplaceAllString(out, "  fix    $1")
 			out = strings.NewReplacer("  fix      ", "  fix    ", "  then     ", "  then   ").Replace(out) // beside a warning
 			if code != exitBad || !strings.Contains(out, want) || strings.Count(out, "\n  then ") != len(test.want)-1 || strings.Contains(out, "ends well") {
 				t.Errorf("exit code %d:\n%s%swant only%s", code, out, errs, want)

@@ -119,6 +119,9 @@ func (o *operator) requireNoNewWarning(said advice, warned []string) {
 		if strings.Contains(out, "is not pinned to NUMA nodes until") { // no step recreates a pod only to pin it
 			warned = append(warned, "assignment-missing")
 		}
+		if strings.Contains(out, "which has no running app container") { // no step can end that risk
+			warned = append(warned, "pod-rejected")
+		}
 		isNew := func(warning string) bool { return !slices.Contains(warned, warning) }
 		if code != exitGood && (said.warnings == nil || slices.ContainsFunc(said.warnings, isNew)) {
 			o.T.Errorf("after the advice, verify --strict exits with %d and says\n%s\nwant no warning but %q:\n%s", code, out, warned, &o.log)

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -163,9 +162,4 @@ func (a *Answer) NoteBeforeLoss() string {
 		return "the configuration has unknown fields; if one is misspelt, correcting it first may avoid this loss"
 	}
 	return ""
-}
-
-// hasAssignments reports whether any file assigns anything to a pod.
-func hasAssignments(n *node.Snapshot) bool {
-	return slices.ContainsFunc(startup.StateFiles, func(f startup.StateFile) bool { return len(n.AssignedPods(f.Name)) > 0 })
 }

@@ -108,6 +108,11 @@ func (s *Scenario) wholeNode() *Scenario {
 	return &whole
 }
 
+// hasAssignments reports whether any file assigns anything to a pod.
+func hasAssignments(n *node.Snapshot) bool {
+	return slices.ContainsFunc(startup.StateFiles, func(f startup.StateFile) bool { return len(n.AssignedPods(f.Name)) > 0 })
+}
+
 // withOnlyFiles returns a shallow copy of the node n in which files replace the state files.
 func withOnlyFiles(n *node.Snapshot, files startup.Files) *node.Snapshot {
 	snap := *n

@@ -15,7 +15,7 @@ import (
 // needsStopFirst reports whether a failing kubelet could start between two of the steps of the plan t, at a risk that the later
 // steps remove.
 func (t *trial) needsStopFirst(steps []Action) bool {
-	if !t.search.node.mayRestartByItself() {
+	if !t.search.mayRestartByItself() {
 		return false
 	}
 	steps = inOrder(filter(steps, func(a Action) bool { return !a.Instead }))
@@ -32,8 +32,8 @@ func (t *trial) needsStopFirst(steps []Action) bool {
 }
 
 // mayRestartByItself reports whether the node's own kubelet may be failing, in a unit that starts it again and again.
-func (ch checker) mayRestartByItself() bool {
-	n := ch.Node
+func (x *search) mayRestartByItself() bool {
+	ch, n := x.node, x.node.Node
 	switch {
 	case n.Kubelet.Running, n.Kubelet.Stopped, n.Distribution == "Talos": // Talos cannot stop its kubelet
 		return false

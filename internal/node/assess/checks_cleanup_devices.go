@@ -1,0 +1,45 @@
+package assess
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// recreateWithLostDevices returns the procedure for pods whose devices the kubelet takes to be free. Any new pod could get
+// such a device, even a replacement for one of these pods. So the node stays cordoned until all of them have ended.
+func (ch checker) recreateWithLostDevices(p problem.Problem) []Action {
+	nodeName := nodeArgument(ch.Node)
+	cordon := commandAction(Manual, "kubectl cordon "+nodeName, nil)
+	cordon.when, cordon.isCordon = draining, true // it has to come before the kubelet starts
+	cordon.note = "the cordon keeps new pods from getting a device that is still in use. " +
+		"It does not hold back pods that tolerate a cordon, as those of DaemonSets do; keep such pods off the node if they request devices"
+	var steps []Action
+	if ch.knowsDeviceUsers(p) {
+		steps = ch.evict.endUnderCordon(filter(p.Pods, ch.mayRun))
+	} else {
+		steps = []Action{ch.askForDeviceUsers()}
+	}
+	return slices.Concat([]Action{cordon}, steps, []Action{uncordonAction(nodeName)})
+}
+
+// knowsDeviceUsers reports whether the pods of p are exactly those that have to be recreated. That takes an intact device
+// file which names the plugins' resources, because an extended resource need not be a device.
+func (ch checker) knowsDeviceUsers(p problem.Problem) bool {
+	in := ch.startInput()
+	comesFromComparison := isOneOf(p, finding.EntryMissing, finding.DeviceHeldTwice) && p.Cause != problem.Accepted
+	return comesFromComparison && in.KnowsDeviceResources()
+}
+
+// askForDeviceUsers returns the step that finds the pods to recreate, after the kubelet has written a new device file.
+func (ch checker) askForDeviceUsers() Action {
+	step := ch.command.checkAfterPluginsRegister()
+	in := ch.startInput()
+	if requesting, _ := in.PodsRequestingDevices(); requesting != nil {
+		step.note = "only a new " + startup.DeviceCheckpoint + " shows which extended resources are devices. " +
+			"The kubelet writes it when a plugin registers. Extended resources are requested by " + namedPods(ch.Node, requesting)
+	}
+	return step
+}
