@@ -22,10 +22,10 @@ func withDropIn(yaml string) func(*fakenode.Node) {
 	return func(n *fakenode.Node) { n.LaunchWithFlags("", yaml) }
 }
 
-// The advice for a fault of the configuration names its file and its field, flag or position, and nothing else.
 // stopAndStart matches the steps around a correction that ckpt has to see before the kubelet may start. Its group is that correction.
 var stopAndStart = regexp.MustCompile(`  fix    on the node: .*stop .*\n  then   (.* correct .*\n)  then   sudo ckpt verify\n  then   .*start the kubelet\n`)
 
+// The advice for a fault of the configuration names its file and its field, flag or position, and nothing else.
 func TestAdviceNamesTheFault(t *testing.T) {
 	const inMain, inDropIn, inDefaults = "in /var/lib/kubelet/config.yaml ", "in /etc/kubelet.d/90-site.conf ", "in /etc/default/kubelet "
 	const remove = inDefaults + "correct or remove "
