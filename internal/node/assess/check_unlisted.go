@@ -171,13 +171,17 @@ func (ch unlistedPodsCheck) recoverEntries(p problem.Problem) candidate {
 // copy back. The alternative without a copy is a drain if the kubelet still runs, and otherwise a restart of the pods.
 func (ch unlistedPodsCheck) askForCopy(p problem.Problem) candidate {
 	withoutCopy := ch.startDespite(p)
+	when := "do this instead"
+	if ch.stops() {
+		when = "skip that step, and do this after the others"
+	}
 	if ch.Node.Kubelet.Running && ch.evict.drainMayHelp(p.Pods) {
 		drain := []Action{ch.evict.drain()}
 		withoutCopy = startGuard{commands: ch.command}.guarded(append(drain, ch.evict.closingActions(drain)...))
 	}
 	putBack := Action{Kind: RestoreFile, File: p.File, Text: putBackText(p.File)}
 	actions := append([]Action{putBack}, asAlternatives(withoutCopy...)...)
-	return candidate{actions: actions, note: "if there is no such copy of " + p.File + ", do this instead: " + inOneLine(withoutCopy)}
+	return candidate{actions: actions, note: "if there is no such copy of " + p.File + ", " + when + ": " + inOneLine(withoutCopy)}
 }
 
 // putBackText returns the instruction to restore state files. An older copy would be valid, but would lack running pods.
