@@ -1,10 +1,9 @@
 package assess
 
 import (
-	"slices"
-
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -25,12 +24,12 @@ func (r *Result) PassingObjections() (pods []string) {
 		}
 	}
 	admitted := a.scenario.simulateAdmission()
-	losses := admitted.Losses
-	if r.Options.Strict { // warnings count too
-		losses = slices.Concat(losses, a.scenario.routineRisks())
+	losses := filter(admitted.Losses, func(loss admission.Loss) bool { return loss.Rejection.NeedsLatePlugin() })
+	if r.Options.Strict { // warnings count too; a pod that is ending can also get one because its devices have gone to another pod
+		losses = append(losses, a.scenario.routineRisks()...)
 	}
 	for _, loss := range losses {
-		if loss.Rejection.NeedsLatePlugin() && a.scenario.isBrieflyStopped(loss.Pod, loss.Rejection.Container) {
+		if loss.Rejection != nil && a.scenario.isBrieflyStopped(loss.Pod, loss.Rejection.Container) {
 			pods = append(pods, loss.Pod)
 		}
 	}
