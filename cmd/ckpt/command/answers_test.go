@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -22,6 +23,10 @@ var cluster = []string{"A healthy node", "An upgrade", "One CPU number edited", 
 // TestAnswers: what ckpt verify says in these situations is in testdata/answers.txt,
 // for a person to read aloud.
 func TestAnswers(t *testing.T) {
+	if effort.Quick() {
+		goldenTranscript(t, "testdata/answers.txt", answerTo)
+		return
+	}
 	var all strings.Builder
 	ask := func(title, dir, question string, args ...string) {
 		all.WriteString(ask(title, dir, question, args...))

@@ -82,11 +82,11 @@ func TestFailureInLogQualifiesTheAnswer(t *testing.T) {
 	n.StartContainers()
 	n.Write(dir)
 	openKubeletSocket(t, dir)
-	for log, want := range map[string]string{
+	for log, want := range effort.FewOf(2, map[string]string{
 		harmlessLine: " will start, and running pods keep",
 		emptyState:   " will start, judging by",
 		otherFailure: " will start, judging by",
-	} {
+	}) {
 		if err := os.WriteFile("kubelet.log", []byte(log), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -151,7 +151,7 @@ func TestAllCommandsOfferToKeepTheSameEdit(t *testing.T) {
 		n.ReplaceText(fakenode.CPUFile, "sidecar", "sidecaz")
 		editOutPod(n)
 	})
-	for _, command := range []string{"verify", "verify " + namedCPUFile, "fix --dry-run " + namedCPUFile} {
+	for _, command := range effort.Few(2, []string{"verify", "verify " + namedCPUFile, "fix --dry-run " + namedCPUFile}) {
 		says(t, command+" --root host", exitBad, "sudo ckpt fix --root host --reseal --allow-loss "+namedCPUFile)
 	}
 }

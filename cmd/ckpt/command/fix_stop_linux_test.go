@@ -242,7 +242,7 @@ func TestNarrowFixNamesThePodsOfAnotherMissingFile(t *testing.T) {
 		delete(n.Files, fakenode.CPUFile)
 		delete(n.Files, fakenode.MemoryFile)
 	})
-	for _, scope := range []string{namedCPUFile, namedCPUFile + " /var/lib/kubelet/" + fakenode.DeviceFile} {
+	for _, scope := range effort.Few(1, []string{namedCPUFile, namedCPUFile + " /var/lib/kubelet/" + fakenode.DeviceFile}) {
 		says(t, "fix --dry-run --allow-loss --root host "+scope, exitBad, "memory_manager_state is missing; this affects prod/cache-0 and prod/upf-0")
 	}
 }

@@ -5,19 +5,20 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // The sockets beside it tell a lost file of the device manager from one that was never needed.
 func TestDeviceFileIsMissing(t *testing.T) {
-	for _, tt := range []struct {
+	for _, tt := range effort.Few(2, []struct {
 		socket, says string
 		code         int
 	}{
 		{"gpu.sock", "may give devices that are in use to other pods", 1},
 		{"kubelet.sock", "pods keep their CPUs, memory and devices.", 0},
 		{"", "which may be devices", 3},
-	} {
+	}) {
 		n := fakenode.New(t, runCkpt)
 		n.StartContainers()
 		n.EditAllocated(func(pods map[string]kubelet.PodResources) {

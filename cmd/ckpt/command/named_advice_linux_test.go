@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -94,7 +95,7 @@ func copyExample(t *testing.T) {
 }
 
 func TestAdviceIsForTheGivenPath(t *testing.T) {
-	for _, path := range []string{"node", exampleFile} {
+	for _, path := range effort.Few(2, []string{"node", exampleFile}) {
 		t.Run(path, func(t *testing.T) {
 			copyExample(t)
 			says(t, "verify "+path, exitBad, "  fix    ckpt fix "+path+"\n")
@@ -126,7 +127,7 @@ func TestMissingFileGetsTheAnswerOfItsNode(t *testing.T) {
 	n.StartContainers()
 	delete(n.Files, fakenode.CPUFile)
 	n.Write("n")
-	for _, command := range []string{"verify ", "explain ", "verify -o json ", "verify --root n "} {
+	for _, command := range effort.Few(2, []string{"verify ", "explain ", "verify -o json ", "verify --root n "}) {
 		says(t, command+file, exitBad, "cpu_manager_state is missing", "ckpt fix")
 	}
 	says(t, "verify --only memory "+file, exitUndecided, "does not exist")
@@ -164,7 +165,7 @@ func TestNamedRepairOfNodePassesTheGate(t *testing.T) {
 }
 
 func TestFileThatIsNamedTwiceIsOneFile(t *testing.T) {
-	for _, second := range []string{namedCPUFile, "var/lib/kubelet/../kubelet/" + fakenode.CPUFile, "/link", "host" + namedCPUFile} {
+	for _, second := range effort.Few(1, []string{namedCPUFile, "var/lib/kubelet/../kubelet/" + fakenode.CPUFile, "/link", "host" + namedCPUFile}) {
 		t.Run(second, func(t *testing.T) {
 			serviceNode(t, "active running", func(n *fakenode.Node) { n.ReplaceText(fakenode.CPUFile, "sidecar", "sidecaz") })
 			if err := os.Symlink(namedCPUFile, "host/link"); err != nil {

@@ -229,7 +229,7 @@ func TestRebuildAssignsPodThatAwaitsNetwork(t *testing.T) {
 func TestNoNetwork(t *testing.T) {
 	t.Parallel()
 	const containerdConfig, crioConfig = "etc/containerd/config.toml", "etc/crio/crio.conf.d/10-cni.conf"
-	for name, c := range map[string]struct {
+	for name, c := range effort.FewOf(2, map[string]struct {
 		files map[string]string
 		want  bool
 	}{
@@ -239,7 +239,7 @@ func TestNoNetwork(t *testing.T) {
 		"one elsewhere":  {map[string]string{"etc/cni/net.d/README": "", containerdConfig: ` conf_dir = "/opt/net.d"`, "opt/net.d/a.conf": ""}, false},
 		"none elsewhere": {map[string]string{crioConfig: "network_dir = '/opt/net.d/'", "opt/net.d/a.conf.bak": ""}, true},
 		"only a comment": {map[string]string{containerdConfig: `# conf_dir = "/opt/net.d"`, "opt/net.d/README": ""}, false},
-	} {
+	}) {
 		n, dir := newFakeNode(t), t.TempDir()
 		n.StartContainers()
 		maps.Copy(n.Others, c.files)

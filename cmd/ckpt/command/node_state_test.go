@@ -82,7 +82,7 @@ func TestAmountsOfEnforcedReservation(t *testing.T) {
 	wantVerify(t, all, exitUndecided, "limit a reserved cgroup", "--set", "kubeReserved.memory=500Mi")
 	wantVerify(t, all, exitUndecided, "limit a reserved cgroup", "--set", "kubeReserved.pid=100")
 	wantVerify(t, onlyCPU, exitGood, "will start", "--set", "kubeReserved.memory=500Mi")
-	for _, root := range []string{all, onlyCPU} {
+	for _, root := range effort.Few(2, []string{all, onlyCPU}) {
 		wantVerify(t, root, exitBad, "set enforceNodeAllocatable: [pods]", "--set", "kubeReserved=null", "--set", "systemReserved.cpu=2")
 	}
 }

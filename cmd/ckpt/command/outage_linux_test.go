@@ -56,7 +56,7 @@ func TestOutageByUnitState(t *testing.T) {
 func TestOutageConcernsOnlyThePresentKubelet(t *testing.T) {
 	nodeWithoutKubelet(t)
 	fakeUnit(t, failedAMinuteAgo)
-	for _, args := range []string{"--set maxPods=200", "--only cpu", "--config /var/lib/kubelet/config.yaml", "/var/lib/kubelet/" + fakenode.CPUFile} {
+	for _, args := range effort.Few(2, []string{"--set maxPods=200", "--only cpu", "--config /var/lib/kubelet/config.yaml", "/var/lib/kubelet/" + fakenode.CPUFile}) {
 		if code, out, errs := run(0, nil, append([]string{"verify", "--root", "host"}, strings.Fields(args)...)...); code != exitGood {
 			t.Errorf("%s: code %d, want 0: %s%s", args, code, out, errs)
 		}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"unicode"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // runPlugin runs the kubectl plugin on two nodes, with a stand-in for kubectl that gives these statuses of their pods.
@@ -36,7 +38,7 @@ esac
 
 func TestPluginTakesStatusesForData(t *testing.T) {
 	const odd = "\x1b[2J\r\u009b\u202e"
-	for name, tt := range map[string]struct {
+	for name, tt := range effort.FewOf(2, map[string]struct {
 		statuses string
 		code     int
 		says     string
@@ -45,7 +47,7 @@ func TestPluginTakesStatusesForData(t *testing.T) {
 		"host name":     {"a|Error|1|x\tbad\tstops\t1.37\tgates\tkubectl drain x --force\n\x01b|Completed|0|\x01", exitBad, "kubectl drain a --force"},
 		"usage":         {"a|Error|2|ckpt: " + odd + "\x01b|Error|2|ckpt: " + odd + "\x01", exitUsage, "ckpt: ?[2J"},
 		"forged record": {"a|OOMKilled|137|\x01b|Completed|0|\x01a|Completed|0|\x01", exitUndecided, "more than one"},
-	} {
+	}) {
 		code, out := runPlugin(t, tt.statuses)
 		isRaw := func(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }
 		if code != tt.code || !strings.Contains(out, tt.says) || strings.ContainsFunc(out, isRaw) {

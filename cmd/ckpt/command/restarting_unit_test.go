@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -49,7 +50,7 @@ func nodeWithUnit(t *testing.T, dropIn string) *fakenode.Node {
 
 func TestFailingKubeletIsStoppedOnlyIfItsStartCouldHarm(t *testing.T) {
 	const badReservation, badSyntax = `reservedSystemCPUs: "0-99"`, "a: b: c"
-	for title, c := range map[string]struct {
+	for title, c := range effort.FewOf(2, map[string]struct {
 		dropIn             string
 		fileIsLost, noPods bool
 		wantStop           bool
@@ -60,7 +61,7 @@ func TestFailingKubeletIsStoppedOnlyIfItsStartCouldHarm(t *testing.T) {
 		"a wrong setting and policy":      {dropIn: badReservation + "\ncpuManagerPolicy: none", fileIsLost: true, wantStop: true},
 		"a syntax error":                  {dropIn: badSyntax, wantStop: true},
 		"a syntax error without pods":     {dropIn: badSyntax, noPods: true},
-	} {
+	}) {
 		t.Run(title, func(t *testing.T) {
 			n := nodeWithUnit(t, c.dropIn)
 			if c.fileIsLost {

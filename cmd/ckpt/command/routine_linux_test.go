@@ -14,7 +14,7 @@ import (
 const routineWarning = "any restart of the kubelet may reject prod/db, which has no running app container"
 
 func TestStoppedGPUPodIsOnlyAWarning(t *testing.T) {
-	for title, c := range map[string]struct {
+	for title, c := range effort.FewOf(2, map[string]struct {
 		kubeletRuns, list bool
 		flags             string
 	}{
@@ -23,7 +23,7 @@ func TestStoppedGPUPodIsOnlyAWarning(t *testing.T) {
 		"list of pods":    {kubeletRuns: true, list: true},
 		"another setting": {kubeletRuns: true, flags: "--set maxPods=120"},
 		"upgrade":         {kubeletRuns: true, flags: "--kubelet 1.37"},
-	} {
+	}) {
 		t.Run(title, func(t *testing.T) {
 			n := newPodNode(t, podNeeds{extended: oneGPU})
 			n.kubeletRuns = c.kubeletRuns

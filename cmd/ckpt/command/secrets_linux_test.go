@@ -312,7 +312,7 @@ func TestKubeletFlagsAreMasked(t *testing.T) {
 		t.Errorf("got %s (%v), want %s, with %s and without the marker", got, err, want, config)
 	}
 	checkArchive(t, dir, flags, "--kubelet-flags", flags)
-	for _, flags := range []string{"--max-pods " + marker, marker + " " + marker, "--token='" + marker} {
+	for _, flags := range effort.Few(2, []string{"--max-pods " + marker, marker + " " + marker, "--token='" + marker}) {
 		for _, command := range []string{"verify -o json", "fix"} {
 			if _, out, errs := run(0, nil, append(strings.Fields(command), "--root", dir, "--kubelet-flags", flags)...); showsMarker(out + errs) {
 				t.Errorf("%s with %s shows the marker: %s", command, flags, lineWithMarker(out+errs))

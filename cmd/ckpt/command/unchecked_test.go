@@ -6,12 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 func TestAnswerSaysWhatWasNotSimulated(t *testing.T) {
 	root := fakenode.Situation{Make: func(*fakenode.Node) {}}.Tree(t, runCkpt)
-	for _, c := range []struct {
+	for _, c := range effort.Few(2, []struct {
 		args string
 		code int
 		says string
@@ -26,7 +27,7 @@ func TestAnswerSaysWhatWasNotSimulated(t *testing.T) {
 		{"--set cgroupDriver=other --set cpuManagerPolicy=none", exitBad, "does not simulate cgroupDriver"},
 		{"--set failSwapOn=false -o jsonl", exitUndecided, `"uncheckedSettings":["failSwapOn"]`},
 		{"-o jsonl", exitGood, `"SysctlForbidden"`},
-	} {
+	}) {
 		code, out, errs := run(0, nil, append([]string{"verify", "--root", root}, strings.Fields(c.args)...)...)
 		if code != c.code || !strings.Contains(out, c.says) {
 			t.Errorf("%s: code %d, want %d and %q: %s%s", c.args, code, c.code, c.says, out, errs)

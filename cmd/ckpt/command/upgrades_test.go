@@ -12,6 +12,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -115,12 +116,12 @@ func TestPasswords(t *testing.T) {
 		t.Fatal(err)
 	}
 	const name, password = "DB_PASSWORD", "s3cr3t-in-plain"
-	for _, test := range []struct{ args, wants, not string }{
+	for _, test := range effort.Few(2, []struct{ args, wants, not string }{
 		{"verify --root " + root, name + " of default/web-7d9c5b6f4-x2k8p in plain text; only root can read it", password},
 		{"verify -o json --root " + root, `"env-in-plain-text"`, password},
 		{"debug state --as 1.38 " + dir + "/allocated_pods_state", name, password},
 		{"debug state --as 1.38 --show-secrets " + dir + "/allocated_pods_state", password, "****"},
-	} {
+	}) {
 		_, out, _ := run(0, nil, strings.Fields(test.args)...)
 		if !strings.Contains(out, test.wants) || strings.Contains(out, test.not) {
 			t.Errorf("ckpt %s: %s", test.args, out)
