@@ -18,13 +18,19 @@ func (r *reader) readStoppedDevicePods(ctx context.Context) {
 		return
 	}
 	isStoppedWithDevices := func(c inventory.Container) bool { return c.State.IsStopped() && len(c.Assigned.Devices) > 0 }
-	observed := *r.snap.Running // a copy, because the cached inventory belongs to the original
+	var stopped []*inventory.Pod
+	for _, pod := range r.snap.Inventory().Pods {
+		if pod.Observed != nil && slices.ContainsFunc(pod.Containers, isStoppedWithDevices) {
+			stopped = append(stopped, pod)
+		}
+	}
+	if stopped == nil {
+		return
+	}
+	observed := *r.snap.Running // a copy, so that the inventory is built again with the new facts
 	observed.Prepared = map[string]time.Time{}
 	var withUnknownRoles []*inventory.Pod
-	for _, pod := range r.snap.Inventory().Pods {
-		if pod.Observed == nil || !slices.ContainsFunc(pod.Containers, isStoppedWithDevices) {
-			continue
-		}
+	for _, pod := range stopped {
 		if r.snap.Kubelet.Running && !r.snap.Collected {
 			observed.Prepared[pod.UID] = r.files.modTime(path.Join(r.snap.Dir, "pods", pod.UID))
 		}

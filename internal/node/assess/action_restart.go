@@ -68,6 +68,11 @@ func (ev evictor) lookForRejected(atRisk []startup.Holder) Action {
 	return Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(atRisk), IfRejected: true}
 }
 
+// adviceAfterNextStart is for pods whose admission only the kubelet's start can show.
+func adviceAfterNextStart(n *node.Snapshot) string {
+	return "after the kubelet's next start, look for rejected pods: " + listFailedPods(n)
+}
+
 func listFailedPods(n *node.Snapshot) string {
 	return "kubectl get pods -A --field-selector status.phase=Failed,spec.nodeName=" + nodeArgument(n)
 }

@@ -209,7 +209,7 @@ func (an answerer) adviseOnAdmissionDoubt(w *Wording, a *Answer) {
 	if hasNextStep := w.Next != "" || w.WithSpecs != ""; hasNextStep {
 		return
 	}
-	w.Next = "after the kubelet's next start, look for rejected pods: " + listFailedPods(an.Node)
+	w.Next = adviceAfterNextStart(an.Node)
 	if isPlannedChange := an.Planned || len(an.Settings) > 0; isPlannedChange && !an.evict.looksDrained() {
 		w.Notes = slices.Insert(w.Notes, 0, "to lower the risk, drain the node before the change, and uncordon it afterwards")
 	}

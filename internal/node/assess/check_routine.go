@@ -26,7 +26,7 @@ func (ch routineRiskCheck) find() (all []problem.Problem) {
 		warning := finding.PodRejected.At("", "")
 		warning.Message = "any restart of the kubelet may reject " + namedPods(ch.Node, pods) + ", which " +
 			words.Plural(len(pods), "has", "have") + " no running app container; " + reason
-		warning.Hint = "after the kubelet's next start, look for rejected pods: " + listFailedPods(ch.Node)
+		warning.Hint = adviceAfterNextStart(ch.Node)
 		all = append(all, problem.Problem{Warning: true, Pods: pods, Finding: warning})
 	}
 	return all

@@ -113,7 +113,7 @@ func startsWithoutAssignments(p problem.Problem) bool {
 
 // makesRedundant reports whether the problem other is only a consequence of cause, so that it need not be reported. There are
 // three such cases. A file is missing because the node deletes it. Pods are rejected or moved because the kubelet
-// starts without their assignments. Or other takes the device file to be unneeded, although pods will return.
+// starts without their assignments. Or other is about a lost device file, and cause names the pods that will return without it.
 func makesRedundant(cause, other problem.Problem) bool {
 	if other.Cause == podsReturn {
 		return false

@@ -217,8 +217,8 @@ func (f *Fix) Undecided() error {
 // Costs returns sentences that say how a change affects running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainChecker().costsOf(c) }
 
-// LossyAlternative is for an operator who cannot follow the advice in favour of which ckpt fix refuses its own plan, such as
-// bringing CPUs back online. It returns the command that repairs only the files, and what pods lose by that.
+// LossyAlternative returns the command that repairs only the files, and what pods lose by that. It is for an operator who cannot
+// follow better advice, such as bringing CPUs back online.
 //
 // It returns "" if the advice is already ckpt fix --allow-loss, if the fix does not let the kubelet start, or if it
 // costs pods nothing.

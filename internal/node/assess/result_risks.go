@@ -66,7 +66,7 @@ func Risks(r *Result) (all []Risk) {
 	return all
 }
 
-// RoutineRiskTexts returns a warning for the pods without a running app container that the start of the kubelet of r may reject.
+// RoutineRiskTexts returns the warnings about pods that have no running app container, and that any restart may reject.
 func RoutineRiskTexts(r *Result) (texts []string) {
 	for _, p := range (routineRiskCheck{baseCheck{r.mainChecker()}}).find() {
 		texts = append(texts, p.Finding.Message)

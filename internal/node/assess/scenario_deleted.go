@@ -12,7 +12,7 @@ import (
 )
 
 // withoutDeletedFiles returns the node as its kubelet will find it. Some nodes delete state files before each start,
-// and those files are moved from Files to Discarded. A file that a script only may delete stays.
+// and those files are moved from Files to Discarded. A file stays if its deletion is uncertain.
 func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 	if len(snap.Deleted) == 0 {
 		return snap
@@ -57,8 +57,8 @@ func willDelete(snap *node.Snapshot, d node.Deletion) bool {
 	return false
 }
 
-// possibleDeletionOf returns the script that may delete the intact state file for which the kubelet fails with the problem p, or
-// nil. Such scripts exist to delete a file that no longer fits, so the failure may never happen.
+// possibleDeletionOf returns the script that may delete the file of p, if that file is intact and stops the kubelet. Otherwise it
+// returns nil. Such scripts exist to delete a file that no longer fits, so the failure may never happen.
 func possibleDeletionOf(snap *node.Snapshot, p problem.Problem) *node.Deletion {
 	if !p.Stops || snap.IsBroken(p.File) {
 		return nil

@@ -59,7 +59,7 @@ func (s *Scenario) isPassingRisk(loss admission.Loss) bool {
 	return isTerminating || (pod.AwaitsStart && !observed.NoNetwork)
 }
 
-// isRiskOfEveryRestart reports whether a loss needs no fault, no change and no reboot.
+// isRiskOfEveryRestart reports whether a loss can happen without a fault, a change or a reboot.
 func (s *Scenario) isRiskOfEveryRestart(loss admission.Loss) bool {
 	returnsAfterBoot := s.pods().Pod(loss.Pod).AwaitsStart
 	lacksEntries := loss.Unpinned

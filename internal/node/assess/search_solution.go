@@ -14,7 +14,7 @@ import (
 type solution struct {
 	problems []Problem
 	actions  []Action
-	// stop has the first of the actions if that stops a failing kubelet.
+	// stop is the step that stops a failing kubelet, if the actions begin with one.
 	stop []Action
 	// separate are the node's other problems if the question is about one file. The actions solve them too. nodeStops is set if
 	// any problem of that node stops the kubelet.
@@ -123,7 +123,7 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 func (out *solution) addProblems(t *trial, fix, closing []Action) {
 	for _, o := range t.met {
 		described := t.describe(o, fix)
-		// A problem's own actions must be complete. So they begin with the stop, and they undo it and any drain.
+		// A problem's own actions must be complete. So they include the stop, and the steps that undo a stop or a drain.
 		if len(described.Actions) > 0 {
 			described.Actions = slices.Concat(out.stop, described.Actions)
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// The node does not wait for the operator. systemd restarts a failing kubelet, which then starts after whichever step first lets
-// it. This file judges the node after each step.
+// systemd restarts a failing kubelet by itself, so the kubelet may start before the operator has taken all steps. This file
+// judges the node after each step.
 
 // needsStopFirst reports whether a failing kubelet could start between two of the steps of the plan t, at a risk that the later
 // steps remove.
