@@ -94,8 +94,13 @@ func TestFileThatAScriptMayDeleteIsRepaired(t *testing.T) {
 	dir := t.TempDir()
 	n.Write(dir)
 	const want = "kubelet 1.37 may not start: NUMA node 1 has 4 KiB less memory"
-	if code, out, _ := runCkpt("verify", "--root", dir); code != exitUndecided || !strings.HasPrefix(out, want) {
+	code, out, _ := runCkpt("verify", "--root", dir)
+	if code != exitUndecided || !strings.HasPrefix(out, want) {
 		t.Errorf("verify exits with %d, want 3 and %q:\n%s", code, want, out)
+	}
+	const cause = "the kubelet would refuse memory_manager_state, but "
+	if strings.Count(out, cause) != 1 || !strings.Contains(out, "cause  "+cause) {
+		t.Errorf("verify must name the script once, as a cause:\n%s", out)
 	}
 	requireRepairWithoutConsent(t, []string{"--root", dir}, "--yes")
 }

@@ -56,6 +56,9 @@ type Answer struct {
 	scenario *Scenario
 	found    []problem.Problem // all that the checks found, warnings and consequences included
 	advice   solution          // of a bad outcome
+	// isFailureInDoubt is set if a script may delete the files that stop the kubelet. The outcome is then unknown, but the answer
+	// has the causes and actions of a bad one. They are needed if the script leaves the files alone, and are harmless otherwise.
+	isFailureInDoubt bool
 }
 
 // AnswerFor returns the outcome, problems, actions and wording for one scenario.
@@ -82,24 +85,12 @@ func AnswerFor(s *Scenario) Answer {
 	if a.Start.Starts && !a.Stops {
 		a.Basis = an.basis()
 	}
+	a.isFailureInDoubt = a.Stops && ch.evidence().mayAllBeDeleted()
 	a.Wording = an.wordAnswer(&a)
-	if a.Stops && ch.evidence().mayAllBeDeleted() {
-		a.doubtFailure(an.withSettings())
+	if a.isFailureInDoubt {
+		a.Outcome, a.Stops, a.Start.Undecided = Unknown, false, a.Gap.Err.Error()
 	}
 	return a
-}
-
-// doubtFailure makes a bad answer unknown, because a script may delete the files that stop the kubelet. The actions stay: they
-// are needed if the script leaves the files alone, and do no harm if it deletes them. with names the --set changes.
-func (a *Answer) doubtFailure(with string) {
-	why := a.Gap.Err.Error()
-	a.Outcome, a.Stops, a.Start.Undecided = Unknown, false, why
-	a.FirstLine = fixedFirstLine(" may not start" + with + ": " + a.Reason + ".")
-	a.Causes = append(a.Causes, why)
-	a.Notes = slices.DeleteFunc(a.Notes, func(note string) bool { return note == uncheckedNote(a.Gap) })
-	if a.scenario.Node.Running.HasRunningPods() || hasAssignments(a.scenario.Node) {
-		a.Notes = append(a.Notes, a.Gap.Next)
-	}
 }
 
 // isStoppedByOtherProblem reports whether the answer is about a file that harms pods, on a node whose kubelet does not start

@@ -33,6 +33,9 @@ func fixedFirstLine(sentence string) FirstLine {
 // firstLine returns the first line of the answer a in all its forms: with one reason, with all reasons, and as it reads
 // once the kubelet has been seen to start.
 func (an answerer) firstLine(a *Answer) FirstLine {
+	if a.isFailureInDoubt {
+		return fixedFirstLine(" may not start" + an.withSettings() + ": " + mainReason(a) + ".")
+	}
 	line := FirstLine{Sentence: an.sentence(a, a.Basis), SentenceAfterStart: an.sentence(a, ByRunningKubelet)}
 	switch a.Outcome {
 	case Bad:

@@ -113,7 +113,13 @@ func wordBad(a *Answer) Wording {
 	}
 	// Once the impact says which pods are in doubt after the fix, a second set of figures would only confuse.
 	isSuperseded := a.Gap != nil && isDoubtAboutPods(a.Gap) && a.advice.doubtAfterFix != nil && isDoubtAboutPods(a.advice.doubtAfterFix)
-	if a.Gap != nil && !isSuperseded {
+	switch {
+	case a.isFailureInDoubt:
+		w.Causes = append(w.Causes, a.Gap.Err.Error())
+		if n := a.scenario.Node; n.Running.HasRunningPods() || hasAssignments(n) {
+			w.Notes = append(w.Notes, a.Gap.Next)
+		}
+	case a.Gap != nil && !isSuperseded:
 		w.Notes = append(w.Notes, uncheckedNote(a.Gap))
 	}
 	return w
