@@ -23,7 +23,7 @@ func TestNoCommandGivesALostDeviceToAReplacement(t *testing.T) {
 		first, second    = "node-5/sidecar-0-bz7vk", "node-5/sidecar-2-zqrvg"
 		deleteFirst      = "kubectl delete pod -n node-5 sidecar-0-bz7vk"
 		deleteSecond     = "kubectl delete pod -n node-5 sidecar-2-zqrvg"
-		wait             = "wait until every pod named above has ended"
+		wait             = "wait until every pod named in the previous steps has ended"
 	)
 	for _, c := range effort.Few(1, []struct {
 		first, second string   // the owners of the two pods

@@ -32,7 +32,7 @@ func (ev evictor) endUnderCordon(pods []startup.Holder) []Action {
 	steps := append(ev.deleteUnderCordon(pods), pauses...)
 	isInWords := func(a Action) bool { return a.Run == "" }
 	if slices.ContainsFunc(steps, isInWords) { // kubectl delete waits by itself
-		steps = append(steps, Action{Kind: Manual, Text: "wait until every pod named above has ended", when: restarting})
+		steps = append(steps, Action{Kind: Manual, Text: "wait until every pod named in the previous steps has ended", when: restarting})
 	}
 	return append(steps, resumes...)
 }
