@@ -57,7 +57,7 @@ type Answer struct {
 	found    []problem.Problem // all that the checks found, warnings and consequences included
 	advice   solution          // of a bad outcome
 	// isFailureInDoubt is set if a script may delete the files that stop the kubelet. The outcome is then unknown, but the answer
-	// has the causes and actions of a bad one. They are needed if the script leaves the files alone, and are harmless otherwise.
+	// has the causes and actions of a bad one. The actions are needed if the script leaves the files alone.
 	isFailureInDoubt bool
 }
 
@@ -87,7 +87,7 @@ func AnswerFor(s *Scenario) Answer {
 	}
 	a.isFailureInDoubt = a.Stops && ch.evidence().mayAllBeDeleted()
 	a.Wording = an.wordAnswer(&a)
-	if a.isFailureInDoubt {
+	if a.isFailureInDoubt { // this must follow wordAnswer, which words causes and actions only for a bad outcome
 		a.Outcome, a.Stops, a.Start.Undecided = Unknown, false, a.Gap.Err.Error()
 	}
 	return a

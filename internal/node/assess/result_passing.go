@@ -25,7 +25,8 @@ func (r *Result) PassingObjections() (pods []string) {
 	}
 	admitted := a.scenario.simulateAdmission()
 	losses := filter(admitted.Losses, func(loss admission.Loss) bool { return loss.Rejection.NeedsLatePlugin() })
-	if r.Options.Strict { // warnings count too; a pod that is ending can also get one because its devices have gone to another pod
+	// With --strict, warnings count too. An ending pod gets a warning if its devices have already gone to another pod.
+	if r.Options.Strict {
 		losses = append(losses, a.scenario.routineRisks()...)
 	}
 	for _, loss := range losses {
