@@ -21,6 +21,9 @@ const mostDisks = 10_000
 // each state in which a power cut could have left the disk. These states include those that a killed process leaves. The argument
 // done says whether work had returned before the power cut. If prepare is nil, work starts with an empty disk.
 //
+// Writes that were not synced may be lost, torn or replaced by garbage. A power cut never changes a synced byte that no later write or
+// truncation has touched.
+//
 // Crashes stops at the first error of check. Its error then shows the operations of work, the moment of the power cut, what was not
 // synced, and the start and end of each file. Crashes also returns the number of disk states that it checked.
 //
@@ -36,7 +39,8 @@ const mostDisks = 10_000
 //   - It has only regular files and directories. It has no links, sockets, owners, times, file locks or mount points.
 //   - It stores permissions, but does not enforce them. It has no umask, and no setuid, setgid or sticky bit.
 //   - It cleans each path as [path.Clean] does, so "file/" and "missing/../file" both name the file. Relative paths start at "/".
-//   - It knows only the open flags of package os. Data becomes durable through Sync or O_SYNC, but not through O_DSYNC.
+//   - It knows only the open flags of package os. Data becomes durable through Sync or O_SYNC.
+//   - A rename between two directories is not atomic. Until both are synced, a power cut may leave both names, or neither.
 //   - It lists a directory in the order of the names, which a real disk does not.
 //   - It has no sparse files, so a hole in a file takes memory.
 func Crashes(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, done bool) error) (disks int, err error) {

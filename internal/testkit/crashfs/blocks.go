@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"io/fs"
+	"slices"
 )
 
 // Outcomes says what may become of bytes that were written and not synced.
@@ -26,7 +27,7 @@ type content struct {
 
 // countContents returns how many contents a dirty file may have, with repetitions.
 func (d *disk) countContents(ino int, o Outcomes) int {
-	return 1 + len(d.files[ino].ops) + o.countMixtures(len(d.live[ino].data))
+	return 1 + len(d.files[ino].ops) + o.countMixtures(len(d.exposure(ino, o).blocks))
 }
 
 // content returns the ith content that a dirty file may have. The first is the content at its last sync. Then come those after each
@@ -39,7 +40,60 @@ func (d *disk) content(ino, i int, o Outcomes) content {
 	case i == len(ops):
 		return content{live.data, live.mode}
 	}
-	return content{o.mixture(synced.data, live.data, i-len(ops)-1), live.mode}
+	e := d.exposure(ino, o)
+	mixed := o.mixture(e.gather(synced.data), e.gather(live.data), i-len(ops)-1)
+	return content{e.scatter(mixed, synced.data), live.mode}
+}
+
+// exposure is the part of a dirty file that a crash may damage. Only its blocks are mixed, so that a small change to a large file has
+// few states, and a sample does not miss them.
+type exposure struct {
+	written   []bool // for each synced byte that no truncation has removed, whether a write has touched it
+	blocks    []int  // the offsets of the blocks that have a touched or new byte
+	blockSize int
+}
+
+func (d *disk) exposure(ino int, o Outcomes) exposure {
+	written := make([]bool, len(d.durable[ino].data))
+	for _, op := range d.files[ino].ops {
+		if op.Kind == Truncate {
+			written = written[:min(int(op.Off), len(written))]
+		}
+		for at := int(op.Off); at < min(int(op.Off)+len(op.Data), len(written)); at++ {
+			written[at] = true
+		}
+	}
+	e, size := exposure{written: written, blockSize: o.blockSize()}, len(d.live[ino].data)
+	for from := 0; from < size; from += e.blockSize {
+		if to := min(from+e.blockSize, size); to > len(written) || slices.Contains(written[from:to], true) {
+			e.blocks = append(e.blocks, from)
+		}
+	}
+	return e
+}
+
+// gather joins the exposed blocks of data.
+func (e exposure) gather(data []byte) []byte {
+	joined := make([]byte, 0, len(e.blocks)*e.blockSize)
+	for _, from := range e.blocks {
+		joined = append(joined, data[min(from, len(data)):min(from+e.blockSize, len(data))]...)
+	}
+	return joined
+}
+
+// scatter puts joined blocks back into the synced file, whose untouched bytes stay as they are.
+func (e exposure) scatter(joined, synced []byte) []byte {
+	file := bytes.Clone(synced[:len(e.written)])
+	for i, b := range joined {
+		at := e.blocks[i/e.blockSize] + i%e.blockSize
+		if at >= len(e.written) {
+			return append(file, joined[i:]...)
+		}
+		if e.written[at] {
+			file[at] = b
+		}
+	}
+	return file
 }
 
 // replay returns the content of a file after some operations on it.
@@ -76,11 +130,11 @@ func combinations(blocks int) int {
 	return 1 << blocks
 }
 
-func (o Outcomes) countMixtures(size int) (count int) {
+func (o Outcomes) countMixtures(blocks int) (count int) {
 	if o.Whole {
 		return 0
 	}
-	for i := range o.countBlocks(size) {
+	for i := range blocks {
 		count += combinations(i+1) + faultsOfBlock
 	}
 	return count

@@ -14,6 +14,8 @@
 //   - A file has its durable bytes, those after any later write, or a mixture of
 //     blocks: each there, or not (its old bytes, zeros behind the old end), one of
 //     them garbage or cut in the middle, and the file ending after any of them.
+//     A mixture keeps each durable byte that no later write or truncation has
+//     touched, and only a truncation makes a file shorter.
 //
 // While the system runs, calls give the results of package os on Linux. The comment
 // of checkpointtest.Crashes lists what this disk lacks.
