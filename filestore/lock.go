@@ -52,8 +52,13 @@ func (s *Store) Lock(ctx context.Context, name string) (unlock func(), err error
 		leave()
 		return nil, err
 	}
-	return func() { s.unlock(f, path); leave() }, nil
+	lockedFiles.Store(&f, nil)
+	return func() { lockedFiles.Delete(&f); s.unlock(f, path); leave() }, nil
 }
+
+// lockedFiles refers to the file of each lock that is held. If a caller drops unlock, the garbage collector would otherwise close the
+// file, which releases the lock.
+var lockedFiles sync.Map
 
 // lockInTurn locks the file at path. A process that has to wait locks nextPath first, and
 // the others defer to it. Otherwise a busy process would take the lock again before any

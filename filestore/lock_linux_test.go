@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"runtime"
 	"syscall"
 	"testing"
 	"time"
@@ -69,5 +70,22 @@ func TestStoppedWaiterIsPassed(t *testing.T) {
 	must(t, s.Write("k", nil))
 	if _, err := os.Stat(f.Name()); err == nil {
 		t.Error("the file of a waiter that has died is still there")
+	}
+}
+
+// A program that guards against a second instance never calls unlock.
+func TestLockOutlivesItsUnlockFunction(t *testing.T) {
+	s := open(t, t.TempDir())
+	_, err := s.Lock(t.Context(), "instance")
+	must(t, err)
+	other, err := os.Open(s.Path(".instance.lck"))
+	must(t, err)
+	defer other.Close()
+	for range 5 {
+		runtime.GC()
+		time.Sleep(10 * time.Millisecond) // unreachable files are closed in the background
+		if syscall.Flock(int(other.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil {
+			t.Fatal("the garbage collector has released the lock")
+		}
 	}
 }
