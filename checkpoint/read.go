@@ -12,6 +12,9 @@ import (
 // Read returns the value in the file at path. Use it to inspect the state of another program: it creates nothing and needs no write
 // access. Unlike [State.Load], Read treats a missing file as an error, because the path may be wrong. That error matches
 // fs.ErrNotExist.
+//
+// If T lacks some fields of the file, each call logs a warning that an update would drop them. A program that only reads can set
+// [Options.Observe] to ignore that event.
 func Read[T any](path string, options *Options[T]) (value T, err error) {
 	dir, key := filepath.Split(path)
 	store, err := filestore.Open(existingDirs{}, dir)

@@ -1,6 +1,7 @@
-// Package page lays out text output: an answer with labelled rows below it, prose, and tables.
+// Package page lays out the command's text output, and is not meant for import. That output is an answer with labelled rows below
+// it, prose, and tables.
 //
-// It is part of the command, and not meant for import. What it exports keeps working, but it gets no new names.
+// What it exports keeps working, but it gets no new names.
 //
 // What is promised:
 //
