@@ -35,7 +35,11 @@ func TestSystemd(t *testing.T) {
 	node := exec.CommandContext(ctx, "testdata/systemd/node.sh", t.TempDir(), bin)
 	node.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS, Setpgid: true}
 	node.Cancel = func() error { return syscall.Kill(-node.Process.Pid, syscall.SIGKILL) }
+	before := kernelState(t)
 	said, err := node.CombinedOutput()
+	if diff := cmp.Diff(before, kernelState(t)); diff != "" {
+		t.Errorf("the node has changed this machine:\n%s", diff)
+	}
 	switch {
 	case ctx.Err() != nil:
 		t.Fatalf("hangs: %s", said)
@@ -55,4 +59,18 @@ func TestSystemd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// kernelState returns the mounts in /sys and /proc with their options, and a setting that systemd changes at boot if it can.
+func kernelState(t *testing.T) []string {
+	t.Helper()
+	mounts, err := os.ReadFile("/proc/self/mounts")
+	if err != nil {
+		t.Fatal(err)
+	}
+	pidMax, err := os.ReadFile("/proc/sys/kernel/pid_max")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return append(regexp.MustCompile(`(?m)^\S+ /(sys|proc)[ /].*`).FindAllString(string(mounts), -1), string(pidMax))
 }

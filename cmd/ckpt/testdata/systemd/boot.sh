@@ -16,6 +16,13 @@ start() { # TITLE: starts the kubelet, and says what the journal has then
 	echo
 }
 
+echo "# The node cannot change the machine"
+for path in /sys /proc/sys/kernel/pid_max; do
+	[ -w $path ] || echo "$path is read-only."
+done
+[ -e /etc/fstab ] || echo "There is no fstab."
+echo
+
 systemctl enable ckpt-boot 2>/dev/null
 cp /old $file
 start "A file of this boot"

@@ -10,6 +10,7 @@ mkdir over work root cgroup
 mount -t overlay overlay -o lowerdir=/,upperdir=over,workdir=work root
 
 rm -rf root/etc/systemd/system root/var/lib/kubelet
+rm -f root/etc/fstab root/etc/crypttab # systemd would check and mount the machine's disks
 mkdir -p root/etc/systemd/system root/var/lib/kubelet
 cp "$ckpt" root/usr/bin/ckpt
 cp "$here/../../../../deploy/systemd/ckpt-boot.service" root/usr/lib/systemd/system/
@@ -38,14 +39,20 @@ ExecStopPost=/bin/systemctl exit --force
 END
 
 # The node has a tree of cgroups of its own, and processes that end with their first one.
-mount -t cgroup2 cgroup2 cgroup
+# In the machine's cgroup namespace, this mount would reset the options of the machine's own.
+unshare --cgroup mount -t cgroup2 cgroup2 cgroup
 mkdir "cgroup/ckpt-$$"
 (
 	echo 0 >"cgroup/ckpt-$$/cgroup.procs"
-	exec unshare --cgroup --pid --fork --kill-child --uts --ipc sh -ec '
+	# If /sys and /proc/sys were writable, systemd would run udev and change the machine's kernel settings.
+	# With "bind", a remount changes only that one mount, and not the file system, which the machine shares.
+	exec unshare --mount --cgroup --pid --fork --kill-child --uts --ipc sh -ec '
 		cd root
 		mount -t proc proc proc
-		mount --rbind /sys sys
+		mount --bind proc/sys proc/sys
+		mount -o remount,bind,ro proc/sys
+		mount --bind /sys sys
+		mount -o remount,bind,ro sys
 		mount -t tmpfs tmpfs sys/fs/cgroup
 		mount -t cgroup2 cgroup2 sys/fs/cgroup
 		mount --rbind /dev dev
