@@ -75,7 +75,7 @@ func (a answer) isPartial() bool {
 type threat struct {
 	Pod, Name string
 	Certain   bool
-	Rejection struct{ Reason string }
+	Rejection struct{ Reason, Detail string }
 }
 
 func (t threat) isAbout(p pod) bool { return t.Pod == p.Metadata.UID }

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -26,21 +27,53 @@ func (p pod) requestsDevice() bool {
 	return false
 }
 
-// idleAtRisk returns the idle pods whose risk is one that every restart has. Such a pod deserves a warning, but no alarm.
-func (r *recording) idleAtRisk() (pods []pod) {
+// idleAtRisk returns the idle pods that the kubelet rejects whenever their device plugin returns late. No step can end that
+// risk, so it deserves a warning, but no alarm.
+func (r *recording) idleAtRisk() []pod {
 	if r.Question.Kind == rebootTrial { // the list is from before the reboot
 		return nil
 	}
-	for _, p := range r.listedPods() {
-		isStoppedOnTwin := slices.ContainsFunc(r.RestartHarms, func(h harm) bool {
-			return h.Workload == p.Metadata.Labels[workloadLabel] && h.Kind == podStopped
-		})
-		// The kubelet rejects a waiting container with a device whenever the plugin returns late.
-		if p.isIdle() && (r.Question.Kind == restartTrial || p.requestsDevice() || isStoppedOnTwin) {
-			pods = append(pods, p)
+	return slices.DeleteFunc(r.listedPods(), func(p pod) bool { return !p.isIdle() || !p.requestsDevice() })
+}
+
+// initializingAtRisk returns the pods of idleAtRisk that run an init container. Waiting would save that container's work.
+func (r *recording) initializingAtRisk() []pod {
+	runs := func(c container) bool { return c.State.Running != nil }
+	return slices.DeleteFunc(r.idleAtRisk(), func(p pod) bool { return !slices.ContainsFunc(p.Status.InitContainerStatuses, runs) })
+}
+
+// awaitsInit reports whether an answer names an init container's pod, for whose sake ckpt fix must leave the kubelet running.
+func (r *recording) awaitsInit(a answer) bool {
+	kubeletWorks := r.Question.Running || !r.Question.changesFirst()
+	isNamed := func(p pod) bool { return strings.Contains(a.text, "/"+p.Metadata.Name) }
+	return kubeletWorks && slices.ContainsFunc(r.initializingAtRisk(), isNamed)
+}
+
+// endedInitWork describes the rejection of a pod whose init container ckpt fix has put at risk without consent; or returns "".
+func (r *recording) endedInitWork() string {
+	if !r.FixStoppedKubelet || slices.Contains(r.Fix, allowLossFlag) {
+		return ""
+	}
+	for _, h := range r.Outcome.Harms {
+		if slices.ContainsFunc(r.initializingAtRisk(), h.stops) {
+			return "fix stopped a working kubelet without consent, while an init container ran: " + h.Text
 		}
 	}
-	return pods
+	return ""
+}
+
+func (h harm) stops(p pod) bool { return h.Kind == podStopped && h.UID == p.Metadata.UID }
+
+// unexpectedError is the kubelet's reason for a late device plugin, but also for a lack of CPUs or memory.
+const unexpectedError = "UnexpectedAdmissionError"
+
+// latePluginError matches the kubelet's messages for a late device plugin. Some recordings have only the reason.
+var latePluginError = regexp.MustCompile(unexpectedError + `($|.*cannot allocate (unhealthy|unregistered) device)`)
+
+func (h harm) isForLatePlugin() bool { return latePluginError.MatchString(h.Text) }
+
+func (t threat) isForLatePlugin() bool {
+	return t.Rejection.Reason == unexpectedError && strings.Contains(t.Rejection.Detail, "must register")
 }
 
 func (f finding) warnsOf(p pod) bool {
@@ -51,13 +84,14 @@ func (a answer) warnsOf(p pod) bool {
 	return slices.ContainsFunc(a.Findings, func(f finding) bool { return f.warnsOf(p) })
 }
 
-// outcomeBeyondWarnings returns the outcome without the rejections of idle pods that one of the answers has warned of.
+// outcomeBeyondWarnings returns the outcome without the idle pods that were rejected for a late plugin, if one of the answers
+// has warned of them.
 func (r *recording) outcomeBeyondWarnings(said ...answer) outcome {
 	o := r.Outcome
 	o.Harms = slices.Clone(o.Harms)
 	for _, p := range r.idleAtRisk() {
 		if slices.ContainsFunc(said, func(a answer) bool { return a.warnsOf(p) }) {
-			o.Harms = slices.DeleteFunc(o.Harms, func(h harm) bool { return h.UID == p.Metadata.UID && h.Kind == podStopped })
+			o.Harms = slices.DeleteFunc(o.Harms, func(h harm) bool { return h.stops(p) && h.isForLatePlugin() })
 		}
 	}
 	return o
@@ -65,10 +99,10 @@ func (r *recording) outcomeBeyondWarnings(said ...answer) outcome {
 
 // stoppedIdlePod reports whether the kubelet has rejected a pod that ran no app container.
 func (r *recording) stoppedIdlePod() bool {
-	return slices.ContainsFunc(r.listedPods(), func(p pod) bool {
-		isStopped := func(h harm) bool { return h.UID == p.Metadata.UID && h.Kind == podStopped }
-		return p.isIdle() && slices.ContainsFunc(r.Outcome.Harms, isStopped)
-	})
+	isStopped := func(p pod) bool {
+		return slices.ContainsFunc(r.Outcome.Harms, func(h harm) bool { return h.stops(p) })
+	}
+	return slices.ContainsFunc(r.listedPods(), func(p pod) bool { return p.isIdle() && isStopped(p) })
 }
 
 // judgeCaution returns the verdict on an answer whose alarm or --allow-loss protects nothing, and v for any other answer.
@@ -77,8 +111,8 @@ func (r *recording) judgeCaution(a answer, v verdict) verdict {
 	case v.class.wrong(), v.class == unsettled:
 		return v
 	case r.isNeedlessAlarm(a):
-		return verdict{falseAlarm, "exit code 1 for a risk that every restart has, to a pod that runs no app container"}
-	case !slices.ContainsFunc(a.steps(), func(step action) bool { return step.AllowLoss }):
+		return verdict{falseAlarm, "exit code 1 for a late plugin, although the pod runs no app container"}
+	case !slices.ContainsFunc(a.steps(), func(step action) bool { return step.AllowLoss }), r.awaitsInit(a):
 		return v
 	}
 	if why := r.whyNoLossIsPossible(a); why != "" {
@@ -93,11 +127,14 @@ func (r *recording) isNeedlessAlarm(a answer) bool {
 	if a.exit != 1 || !a.promisesStart() || len(a.Admission) == 0 || !(isRestart || r.Question.isEverydayChange()) {
 		return false
 	}
+	return r.namesOnlyLatePlugins(a)
+}
+
+// namesOnlyLatePlugins reports whether each threat in an answer is that of a late plugin to an idle pod.
+func (r *recording) namesOnlyLatePlugins(a answer) bool {
 	idle := r.idleAtRisk()
 	for _, t := range a.Admission {
-		// A change can put the same pod at another risk, which deserves the alarm.
-		mayBeForDevice := !t.Certain && t.Rejection.Reason == "UnexpectedAdmissionError"
-		if !slices.ContainsFunc(idle, t.isAbout) || !(isRestart || mayBeForDevice) {
+		if !t.isForLatePlugin() || !slices.ContainsFunc(idle, t.isAbout) {
 			return false
 		}
 	}
@@ -112,6 +149,9 @@ func (r *recording) whyNoLossIsPossible(a answer) string {
 	}
 	if q.Kind == rebootTrial {
 		return "for allocation files after a boot, when no pod runs"
+	}
+	if !r.namesOnlyLatePlugins(a) {
+		return ""
 	}
 	hasPolicy := false
 	for _, file := range q.Files {
@@ -139,7 +179,7 @@ func (r *recording) whyNoLossIsPossible(a answer) string {
 	case slices.ContainsFunc(byStart, isReal), hasPolicy && slices.ContainsFunc(byRepair, isReal):
 		return ""
 	case len(byStart) > 0:
-		return "for a risk that every restart has, to a pod that runs no app container"
+		return "for a late plugin, although the pod runs no app container"
 	case !hasPolicy:
 		return "for a loss that the policy rules out"
 	}

@@ -114,12 +114,18 @@ func (c *cluster) daemonFailed(node string, w workload, pods []pod) bool {
 	return strings.Contains(c.warnings(node, set.Metadata.UID), "FailedDaemonPod")
 }
 
-// warnings are the reasons of the events that warn about an object, as far as they can be read.
+// warnings are the reasons of the events that warn about an object, as far as they can be read. A reason
+// with several causes is followed by its message.
 func (c *cluster) warnings(node, uid string) string {
-	var events struct{ Items []struct{ Reason string } }
+	var events struct {
+		Items []struct{ Reason, Message string }
+	}
 	c.api("GET", "namespaces/"+node+"/events?fieldSelector=type=Warning,involvedObject.uid="+uid, nil, &events)
 	var reasons []string
 	for _, event := range events.Items {
+		if event.Reason == unexpectedError {
+			event.Reason += " (" + event.Message + ")"
+		}
 		reasons = append(reasons, event.Reason)
 	}
 	slices.Sort(reasons)

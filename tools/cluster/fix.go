@@ -48,6 +48,7 @@ func (op *operator) fix(line string) error {
 	if real.refused() && r.DrainFailed {
 		r.HeldBack = &op.last
 	}
+	r.FixStoppedKubelet = worked && op.serviceState() != service
 	op.started = op.serviceState() != service && op.kubeletRuns()
 	// Before an upgrade, fix leaves the kubelet stopped on purpose, so that it does not write the old format again.
 	awaitsUpgrade := real.Written && r.Question.NextRelease != ""

@@ -25,6 +25,9 @@ func (a action) isWait() bool {
 // needsGoodAnswer reports whether the instruction is a start that the last ckpt command has to allow.
 func (a action) needsGoodAnswer() bool { return strings.HasPrefix(a.Text, "if the answer is good") }
 
+// stopsAtBadAnswer reports whether the instruction is a start that only a bad answer holds back.
+func (a action) stopsAtBadAnswer() bool { return strings.HasPrefix(a.Text, "unless the answer is bad") }
+
 // acceptsLoss reports whether the instruction goes ahead in spite of a bad answer.
 func (a action) acceptsLoss() bool {
 	return a.AllowLoss || strings.HasPrefix(a.Text, "if the answer names no other problem")
@@ -61,7 +64,7 @@ type objection struct {
 // drain, and relies on ckpt to prevent harm. The exception is a step that tells ckpt to accept harm.
 func (op *operator) objectionTo(step action) *objection {
 	switch {
-	case step.needsGoodAnswer() && op.last.Exit != 0:
+	case step.needsGoodAnswer() && op.last.Exit != 0, step.stopsAtBadAnswer() && op.last.Exit == 1:
 		return &op.last
 	case step.acceptsLoss() && op.record.DrainFailed:
 		return &objection{Exit: 1, Text: "the drain has failed"}

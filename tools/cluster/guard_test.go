@@ -3,6 +3,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -26,6 +27,21 @@ func TestJudgeCheckBeforeRestart(t *testing.T) {
 		c.trial.Steps = said.advised.steps()
 		if got, _ := c.trial.verdicts(said); got.class != c.want {
 			t.Errorf("%s: got %v, want %s", c.title, got, c.want)
+		}
+	}
+}
+
+func TestOperatorFollowsTheConditionOfAStart(t *testing.T) {
+	for text, heldBackBy := range map[string][]int{
+		"if the answer is good (exit code 0), restart the kubelet":  {1, 3},
+		"unless the answer is bad (exit code 1), start the kubelet": {1},
+		"start the kubelet": nil,
+	} {
+		for _, exit := range []int{0, 1, 3} {
+			op := operator{record: &recording{}, last: objection{Exit: exit}}
+			if isHeldBack := op.objectionTo(action{Text: text}) != nil; isHeldBack != slices.Contains(heldBackBy, exit) {
+				t.Errorf("%q after exit code %d: held back is %t", text, exit, isHeldBack)
+			}
 		}
 	}
 }

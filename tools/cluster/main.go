@@ -24,8 +24,10 @@
 // come from Deployments, DaemonSets, Jobs and manifests, or have no controller. Among them
 // are pairs of replicas, running Jobs with restartPolicy Never, and critical DaemonSets.
 // Some wait for an init container or an image, crash, terminate or are being resized, with or
-// without a device. Their device plugin may return late or never. Half of the kubelets have the default reconcile period of
-// 10 seconds, and the others 1 second. -ckpt names a binary to test instead of this checkout.
+// without a device. Their device plugin may return late or never. A restart can reject some
+// crashing pods for full-pcpus-only, or for the memory of a completed init container. Half of
+// the kubelets have the default reconcile period of 10 seconds, and the others 1 second.
+// -ckpt names a binary to test instead of this checkout.
 //
 // A trial runs "ckpt verify" with and without --pods, and starts a kubelet. The API server,
 // the control groups and the kubelet's own files show what pods lost, also after the
@@ -51,8 +53,9 @@
 // is taken first, step by step. Only --yes is added to it, and ckpt is asked again with
 // --pods if it says so, or if kubectl would refuse the drain. A disruption budget makes a third
 // of the drains fail. The judge then goes on as a script would, and relies on ckpt's check
-// before the restart. It only leaves out a step that accepts a loss. The node does not wait:
-// after each step, a failing kubelet starts again, unless its unit is stopped.
+// before the restart. It only leaves out a step that accepts a loss. A start "if the answer is
+// good" needs exit code 0, and a start "unless the answer is bad" needs any code but 1. The
+// node does not wait: after each step, a failing kubelet starts again, unless its unit is stopped.
 //
 //	right            the answer was certain and came true, or the advice or fix hurt no pod
 //	harmful fix      after those, the kubelet did not start, or a pod that they had not named lost something;
@@ -77,12 +80,23 @@
 //   - A step drains the node or stops pods, although no pod loses anything without the advice.
 //   - "ckpt fix" finds the kubelet working, and leaves it failing.
 //
-// Caution is wrong too if it protects nothing. A pod is idle if it runs no app container. A
-// risk that every restart has, to an idle pod, must be only a warning that names the pod.
-// That warning is right whether or not the kubelet then rejects the pod.
+// A pod is idle if it runs no app container. If a restart may reject a pod, the right answer
+// depends on the reason, and on what the pod runs:
 //
-//   - Exit code 1 for such a risk is a false alarm.
-//   - Steps with --allow-loss for such a risk are bad advice.
+//	late plugin, no container runs     a warning that names the pod, and exit code 0; fix goes ahead
+//	late plugin, init container runs   the same, but fix needs consent to stop a working kubelet
+//	late plugin, app container runs    exit code 1; fix needs consent
+//	any other reason                   exit code 1; fix prevents the rejection, or needs consent
+//
+// The warning is right whether or not the kubelet then rejects the idle pod for its plugin. Exit
+// code 0 before any other rejection is wrong, even if a plain restart rejects the pod too. A
+// fix is harmful if it stops a working kubelet without consent, and the pod of the second row
+// is then rejected.
+//
+// Caution is wrong too if it protects nothing:
+//
+//   - Exit code 1 is a false alarm if the only risk is that of a late plugin to an idle pod.
+//   - Steps with --allow-loss for that risk are bad advice, unless the second row demands consent.
 //   - So are steps with --allow-loss for a CPU or memory file whose policy assigns nothing.
 //   - So is any refusal to replace empty allocation files after a boot.
 //

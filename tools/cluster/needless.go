@@ -160,7 +160,7 @@ func (b *bench) tryControls(before *nodePlan, t trialPlan, r *recording, said an
 		}
 	}
 	v, _ := r.verdicts(said)
-	mayBeAnyRestart := v.class == harmfulFix || (v.class == falseAllClear && r.stoppedIdlePod())
+	mayBeAnyRestart := v.class == harmfulFix || (v.class == falseAllClear && said.repair != nil && r.stoppedIdlePod())
 	if mayBeAnyRestart && t.Kind != rebootTrial {
 		t.question = question{Kind: restartTrial, Release: t.Release, Plugin: t.Plugin}
 		control, _, err := b.tryOnTwin(before, t)
@@ -203,9 +203,24 @@ func (b *bench) deleteFilesOfOldPolicies(set object) error {
 	return change(remove, files...)(b.cluster, b.node)
 }
 
-// unavoidable returns the pods that suffer the same harm after a plain restart with intact files.
-func (r *recording) unavoidable() (pods []threat) {
+// gaveAllClear reports whether ckpt's last word on the node was exit code 0, without consent to a loss. fix may be nil.
+func (r *recording) gaveAllClear(fix *repair) bool {
+	if slices.Contains(r.Fix, allowLossFlag) {
+		return false
+	}
+	// For named files, ckpt fix answers for the node only if it restarts the kubelet.
+	isAboutNode := !r.Question.Named || r.FixStoppedKubelet
+	return (fix != nil && fix.exit == 0 && isAboutNode) || slices.ContainsFunc(r.Steps, action.needsGoodAnswer)
+}
+
+// unavoidable returns the pods that suffer the same harm after a plain restart with intact files. That does not excuse
+// exit code 0 before a rejection, unless the pod was idle and its plugin late.
+func (r *recording) unavoidable(fix *repair) (pods []threat) {
 	for _, h := range r.Outcome.Harms {
+		needsNoAlarm := h.isForLatePlugin() && slices.ContainsFunc(r.idleAtRisk(), h.stops)
+		if h.Kind == podStopped && !needsNoAlarm && r.gaveAllClear(fix) {
+			continue
+		}
 		isAlike := func(other harm) bool { return other.Workload == h.Workload && other.Kind == h.Kind }
 		if slices.ContainsFunc(r.RestartHarms, isAlike) {
 			pods = append(pods, threat{Pod: h.UID})

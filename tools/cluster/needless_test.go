@@ -44,7 +44,7 @@ func TestLossOfAnyRestartIsNotTheRepairsFault(t *testing.T) {
 		{UID: "b", Workload: "web", Kind: podStopped}:   harmfulFix,
 	} {
 		r := recording{Question: question{Kind: fixTrial}, Outcome: rejected, RestartHarms: []harm{onTwin}}
-		if got, _ := r.verdicts(answers{repair: &repair{Written: true}}); got.class != want {
+		if got, _ := r.verdicts(answers{repair: &repair{Written: true, exit: 1}}); got.class != want {
 			t.Errorf("%+v on the twin: got %v, want %s", onTwin, got, want)
 		}
 	}

@@ -33,10 +33,10 @@ type trialPlan struct {
 	visitors []workload
 }
 
+func (n *nodePlan) cpus() int { return n.machine.NUMA * n.machine.Cores * n.machine.Threads }
+
 // allocatableMilliCPU is what pods can request of a new node: one CPU is reserved.
-func (n *nodePlan) allocatableMilliCPU() int {
-	return (n.machine.NUMA*n.machine.Cores*n.machine.Threads - 1) * 1000
-}
+func (n *nodePlan) allocatableMilliCPU() int { return (n.cpus() - 1) * 1000 }
 
 const (
 	reconcileField         = "cpuManagerReconcilePeriod"
@@ -106,7 +106,7 @@ func (n *nodePlan) choosePolicies(d dice) {
 	}
 	n.config["topologyManagerPolicy"] = pick(d, "none", "best-effort", "restricted", "single-numa-node")
 	n.config["topologyManagerScope"] = pick(d, "container", "container", "pod")
-	n.wholeCores = n.machine.Threads == 2 && d.oneIn(5)
+	n.wholeCores = n.machine.Threads == 2 && d.oneIn(3)
 	if n.wholeCores {
 		n.config["cpuManagerPolicyOptions"] = object{"full-pcpus-only": "true"}
 	}
@@ -148,6 +148,12 @@ func (n *nodePlan) randomVisitors(d dice, t trialPlan, free int) (visitors []wor
 	}
 	if slices.Contains(t.Files, deviceFile) {
 		addIfFits(withDevice)
+	}
+	if n.wholeCores && t.Kind != rebootTrial && !d.oneIn(3) {
+		addIfFits(coresCrashes)
+	}
+	if n.config["memoryManagerPolicy"] != "None" && t.Kind != rebootTrial && d.oneIn(8) {
+		addIfFits(memoryCrashes)
 	}
 	if n.devices && t.Kind != rebootTrial && d.oneIn(2) {
 		addIfFits(pick(d, deviceCrashes, deviceNoImage))

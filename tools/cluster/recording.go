@@ -51,6 +51,8 @@ type recording struct {
 	Destroyed []string `json:"destroyed,omitempty"`
 	// StoppedCritical is the critical workload that a step took off the node.
 	StoppedCritical string `json:"stoppedCritical,omitempty"`
+	// FixStoppedKubelet says that the last ckpt fix found the kubelet working, and stopped or restarted it.
+	FixStoppedKubelet bool `json:"fixStoppedKubelet,omitempty"`
 	// Stranded says that ckpt fix found the kubelet working, and left it failing.
 	Stranded bool `json:"stranded,omitempty"`
 	// Unheeded is the outcome on a twin of the node, where the advice was ignored.

@@ -62,7 +62,7 @@ func (r *recording) judgeByOutcome(said answers) (alone, withPods verdict) {
 		alone = r.judgeHeldBack(said.advised)
 	case fix != nil && fix.refused() && r.Question.Reboot.Fix && r.Question.Damage != "":
 		alone = verdict{badAdvice, "fix --boot left the kubelet down for its allocation files, although no pod ran"}
-	case fix != nil && fix.refused() && r.Steps == nil:
+	case fix != nil && fix.refused() && (r.Steps == nil || r.awaitsInit(said.advised)):
 		alone = verdict{uncertain, fmt.Sprintf("fix refused with exit code %d", fix.exit)}
 	case fix != nil && fix.refused():
 		alone = verdict{badAdvice, fmt.Sprintf("fix refused with exit code %d. %s", fix.exit, fix.Error)}
@@ -76,6 +76,8 @@ func (r *recording) judgeByOutcome(said answers) (alone, withPods verdict) {
 		alone = verdict{harmfulFix, r.Outcome.bootFailure()}
 	case r.Question.Edit.Change == cpusMoved && fix.Written && r.Outcome.isHarmless():
 		alone = verdict{harmfulFix, "the resealed edit had no effect"}
+	case r.endedInitWork() != "":
+		alone = verdict{harmfulFix, r.endedInitWork()}
 	case r.Steps != nil, r.Question.Kind.runsFix():
 		alone = r.judgeActions(said, cmp.Or(fix, &repair{}))
 	default:
@@ -164,7 +166,7 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 		_, hasUnnamedCost = said.withPods.costs()
 	}
 	o := r.outcomeBeyondWarnings(said.alone, said.advised, fix.after)
-	missed := o.unannounced(slices.Concat(announced, named, r.NamedLater, r.unavoidable()))
+	missed := o.unannounced(slices.Concat(announced, named, r.NamedLater, r.unavoidable(said.repair)))
 	wrong := harmfulFix
 	if !fix.Written && r.Steps == nil {
 		wrong = falseAllClear

@@ -63,6 +63,9 @@ const (
 	deviceCrashes shape = "device-crashes"
 	deviceNoImage shape = "device-no-image"
 	pinnedCrashes shape = "pinned-crashes" // it is Guaranteed
+	// A restart can reject these crashing pods, although no device plugin is late.
+	coresCrashes  shape = "cores-crashes"  // it has half of the CPUs, which full-pcpus-only demands again before 1.37
+	memoryCrashes shape = "memory-crashes" // the memory of its completed init container does not fit a second time
 )
 
 const criticalClass = "system-node-critical"
@@ -172,7 +175,7 @@ func (n *nodePlan) randomWorkload(d dice, s shape, trial int) workload {
 	case noNetwork:
 		w.kind, spec["hostNetwork"] = "Pod", false
 		containers = append(containers, m.container(unconnectedContainer))
-	case crashLoop, deviceCrashes, pinnedCrashes:
+	case crashLoop, deviceCrashes, pinnedCrashes, coresCrashes, memoryCrashes:
 		containers = append(containers, m.script(spec, crashingContainer, "[ -e "+crashGate.file(trial)+" ] && exec sleep inf"))
 	case restarted:
 		marker := fmt.Sprint(crashGate.file(trial), "-once-", d.Uint32())
@@ -204,10 +207,20 @@ func (n *nodePlan) randomWorkload(d dice, s shape, trial int) workload {
 	case resized, deferred:
 		w.kind = "Pod"
 	}
-	if s == deviceCrashes || s == deviceNoImage {
+	switch s {
+	case deviceCrashes, deviceNoImage:
 		usingDevice(containers[0].(object))
+	case coresCrashes:
+		cpus := n.cpus() / 2
+		containers[0].(object)["resources"], m.milliCPU = guaranteed(cpus), cpus*1000
+	case memoryCrashes:
+		overHalfOfNUMANode := fmt.Sprint(n.machine.MemoryKiB[0]*5/8, "Ki")
+		resources := object{"limits": object{"cpu": "100m", "memory": overHalfOfNUMANode}}
+		inits = append(inits, object{"name": finishedContainer, "command": []string{"true"}, "resources": resources})
+		containers[0].(object)["resources"], m.milliCPU = resources, 100
 	}
-	alone := slices.Contains([]shape{allDone, terminating, noNetwork, awkward, critical, pinned, departed, withDevice, deviceCrashes, deviceNoImage, pinnedCrashes}, s)
+	alone := slices.Contains([]shape{allDone, terminating, noNetwork, awkward, critical, pinned, departed, withDevice,
+		deviceCrashes, deviceNoImage, pinnedCrashes, coresCrashes, memoryCrashes}, s)
 	if containers == nil || s == halfDone || (!alone && d.oneIn(2)) {
 		containers = append(containers, m.container("app"))
 	}
