@@ -19,17 +19,21 @@ type pluginFinder struct {
 // findSockets reports whether the node has a device plugin. Most plugins have their socket in /var/lib/kubelet/device-plugins,
 // whatever the kubelet's --root-dir is. Others, such as those for SR-IOV and RDMA, use the registry for plugins of all kinds.
 func (f pluginFinder) findSockets(ctx context.Context) startup.PluginSockets {
-	sockets := f.socketsInUse(path.Dir(kubeletSocket))
+	sockets, dead := f.listSockets(path.Dir(kubeletSocket))
 	isPlugin := func(socket string) bool { return socket != kubeletSocket }
 	if slices.ContainsFunc(sockets, isPlugin) {
 		return startup.SocketsFound
 	}
-	inRegistry := f.askRegistry(ctx)
-	// Copies of a node often leave sockets out. If the kubelet's own socket is visible, those of the plugins would be too.
-	if inRegistry == startup.SocketsNone && !slices.Contains(sockets, kubeletSocket) {
-		return startup.SocketsUnknown
+	switch inRegistry := f.askRegistry(ctx); {
+	case inRegistry == startup.SocketsFound:
+		return inRegistry
+	case dead != nil, inRegistry == startup.SocketsUnknown && f.snap.Kubelet.Running:
+		return startup.SocketsSilent
+	case slices.Contains(sockets, kubeletSocket):
+		return inRegistry
 	}
-	return inRegistry
+	// Copies of a node often leave sockets out. If the kubelet's own socket were visible, those of the plugins would be too.
+	return startup.SocketsUnknown
 }
 
 // askRegistry asks the plugins in the kubelet's registry whether they are device plugins.
@@ -38,7 +42,7 @@ func (f pluginFinder) askRegistry(ctx context.Context) startup.PluginSockets {
 	defer cancel()
 	drivers := f.files.listDir(path.Join(f.snap.Dir, "plugins"))
 	found := startup.SocketsNone
-	for _, socket := range f.socketsInUse(registryDir(f.snap)) {
+	for _, socket := range slices.Concat(f.listSockets(registryDir(f.snap))) {
 		// Storage and DRA drivers have a directory in plugins. Most nodes have some, and need not wait for their answers.
 		if slices.ContainsFunc(drivers, func(driver string) bool { return isNamedAfter(socket, driver) }) {
 			continue
@@ -55,9 +59,9 @@ func (f pluginFinder) askRegistry(ctx context.Context) startup.PluginSockets {
 	return found
 }
 
-// socketsInUse returns the paths of the sockets in a directory. While the kubelet runs, a socket that refuses connections
-// is a leftover, and does not count. Otherwise its plugin may only be waiting to start.
-func (f pluginFinder) socketsInUse(dir string) (sockets []string) {
+// listSockets returns the paths of the sockets in a directory. While the kubelet runs, a socket that refuses connections
+// is dead. Otherwise its plugin may only be waiting to start.
+func (f pluginFinder) listSockets(dir string) (inUse, dead []string) {
 	entries, _ := f.files.root.Entries(f.files.pathInRoot(dir)) // a directory that cannot be read shows no sockets
 	for _, e := range entries {
 		socket := path.Join(dir, e.Name)
@@ -65,10 +69,12 @@ func (f pluginFinder) socketsInUse(dir string) (sockets []string) {
 		if !isSocket || isHidden(e.Name) {
 			continue
 		}
-		mayBeLeftover := e.Special && f.snap.Kubelet.Running && socket != kubeletSocket
-		if !mayBeLeftover || !isNotListening(f.files.probe(socket)) {
-			sockets = append(sockets, socket)
+		mayBeDead := e.Special && f.snap.Kubelet.Running && socket != kubeletSocket
+		if mayBeDead && isNotListening(f.files.probe(socket)) {
+			dead = append(dead, socket)
+		} else {
+			inUse = append(inUse, socket)
 		}
 	}
-	return sockets
+	return inUse, dead
 }

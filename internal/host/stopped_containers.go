@@ -49,7 +49,9 @@ func (r *reader) readStoppedDevicePods(ctx context.Context) {
 // The role of a container never changes, so an earlier answer in the cache still holds. ckpt fix relies on that once it has
 // stopped the kubelet.
 func (r *reader) askForRegularContainers(ctx context.Context, pods []*inventory.Pod) map[string][]string {
-	const timeout = time.Second // for all pods; the kubelet answers from its memory
+	const pause = 10 * time.Millisecond // the kubelet refuses more than 100 calls a second
+	// The limit is for all pods. The kubelet answers from its memory.
+	timeout := time.Second + time.Duration(len(pods))*2*pause
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	socket, err := r.files.resolve(path.Join(r.snap.Dir, podresources.Socket))
@@ -64,9 +66,10 @@ func (r *reader) askForRegularContainers(ctx context.Context, pods []*inventory.
 			continue
 		}
 		name, isNamed := r.snap.Pods[pod.UID]
-		if !mayAsk || !isNamed {
+		if !mayAsk || !isNamed || ctx.Err() != nil {
 			continue
 		}
+		time.Sleep(pause)
 		// Without an answer the roles stay unknown, and the assessment says so where that matters.
 		if names, err := podresources.RegularContainers(ctx, socket, name.Namespace, name.Name); err == nil {
 			isUnknown := func(container string) bool { return pod.Container(container) == nil }

@@ -56,7 +56,9 @@ func recogniseMistake(v *kubelet.Verdict, name string, blob []byte) {
 	}
 	if program := unpackers[sniff.Guess(blob)]; program != "" {
 		hint := "unpack the file with " + program + " -dc, and check the result"
-		if name != stdin {
+		if archiveName().MatchString(name) { // it was named together with a state file
+			hint = "check the archive on its own: ckpt verify " + termtext.ShellPath(name)
+		} else if name != stdin {
 			hint = "to unpack it into a new directory, run: " + unpackCommand(program, name)
 		}
 		v.Findings = append(v.Findings, finding.Compressed.Hinting(hint).At("" /* path */, program))
@@ -80,6 +82,8 @@ func unpackCommand(program, name string) string {
 	}
 	return "mkdir unpacked && " + program + " -dc < " + termtext.ShellPath(name) + " > " + termtext.ShellPath("unpacked/"+base)
 }
+
+var archiveName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\.(tar\.\w+|tgz|txz|tzst|tbz2?)$`) })
 
 // configKind matches the field "kind" of a kubelet configuration, in YAML or JSON.
 var configKind = sync.OnceValue(func() *regexp.Regexp {

@@ -54,7 +54,7 @@ func TestAdvice(t *testing.T) {
 		want string
 	}{
 		{fakenode.Situation{Title: "repair before a drain", Make: func(n *fakenode.Node) { n.StartContainers(); n.Files[fakenode.CPUFile] = nil },
-			Args: "--set cpuManagerPolicy=none"}, exitBad, "(exit code 0), start the kubelet\n  then   kubectl drain"},
+			Args: "--set cpuManagerPolicy=none"}, exitBad, "(exit code 1), start the kubelet\n  then   kubectl drain"},
 		{fakenode.Situation{Title: "edit before a drain", Make: func(n *fakenode.Node) { n.StartContainers(); n.Config["reservedSystemCPUs"] = "0-3" },
 			Args: "--set memoryManagerPolicy=None"}, exitBad, "\"0-1\"\n  then   sudo ckpt verify --root "},
 		{fakenode.Situation{Title: "whole cores", Make: func(n *fakenode.Node) { n.SMT, n.Config["reservedSystemCPUs"] = true, "1-3,14-15" }},

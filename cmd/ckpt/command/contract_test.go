@@ -78,7 +78,7 @@ func TestNodeContract(t *testing.T) {
 		fmt.Fprintf(&answers, "# %s\nverify: exit code %d\n", s.Title, code)
 		if out[0] == '{' {
 			for _, a := range parseNodeJSON(t, out).Advice {
-				fmt.Fprintf(&answers, "advice: %s file=%q tool=%q\n", a.Code, a.File, strings.ReplaceAll(a.Tool, " --root "+dir, ""))
+				fmt.Fprintf(&answers, "advice: %s file=%q tool=%q\n", a.Code, a.File, strings.NewReplacer(" --root "+dir, "", dir, "DIR").Replace(a.Tool))
 			}
 		}
 		if s.IsWholeNode() {

@@ -116,9 +116,9 @@ func TestWhichSocketsAreDevicePlugins(t *testing.T) {
 		"SR-IOV":                   {registry + "intel.com_sriov.sock", answersAs("DevicePlugin"), true, exitBad},
 		"SR-IOV, kubelet down":     {registry + "intel.com_sriov.sock", answersAs("DevicePlugin"), false, exitBad},
 		"storage":                  {registry + "disks.sock", answersAs("CSIPlugin"), true, exitGood},
-		"leftover":                 {"device-plugins/old.sock", refuses, true, exitGood},
+		"crashed plugin":           {"device-plugins/old.sock", refuses, true, exitUndecided},
 		"stopped plugin":           {"device-plugins/old.sock", refuses, false, exitBad},
-		"leftover in the registry": {registry + "old.sock", refuses, true, exitGood},
+		"crashed, in the registry": {registry + "old.sock", refuses, true, exitUndecided},
 		"stopped, in the registry": {registry + "old.sock", refuses, false, exitUndecided},
 		"stopped storage driver":   {registry + "ebs.csi.aws.com-reg.sock", refuses, false, exitGood},
 	}) {

@@ -150,6 +150,10 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 	if isUsageError(err) {
 		return err
 	}
+	if err == nil && !o.allowLoss && where.Pods == "" { // a list of pods would become outdated
+		var wait podWait
+		err = job.AwaitPods(cmd.Context(), func(snap *node.Snapshot, pods []string) bool { return wait.pause(cmd.Context(), o.env, snap, pods) })
+	}
 	if err != nil {
 		return asUndecided(job.ConcludeWithoutPlan(cmd.Context(), o.request(where), files, err))
 	}

@@ -113,6 +113,9 @@ func (o *fixOptions) chooseChange(nodes *fileNodes, q judgement.Question) (repai
 	if refusal := remedy.RefusalOf(change); refusal != nil && mayKeepEdit && !onNode { // a node gives its own advice
 		refusal.Alternative = remedy.ToKeepEdit + "ckpt fix --reseal" + rerunArgs(nodes.cmd, []string{q.Name})
 	}
+	if !onNode && judged.Verdict.Kind != kubelet.Unknown {
+		change = remedy.WithoutNode(change)
+	}
 	change.File = q.Name
 	unchecked := finding.First(judged.Verdict.Findings, finding.NeedsNode)
 	if unchecked != nil {

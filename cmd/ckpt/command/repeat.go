@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -105,5 +106,9 @@ func replaceFile(name string, text []byte) error {
 	if err := errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	return os.Rename(draft, name)
+	err = os.Rename(draft, name)
+	if errors.Is(err, syscall.EBUSY) { // a mount point, such as a container's termination log, can only be overwritten
+		return os.WriteFile(name, text, 0o644)
+	}
+	return err
 }

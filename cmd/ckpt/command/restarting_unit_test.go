@@ -83,3 +83,32 @@ func TestFailingKubeletIsStoppedOnlyIfItsStartCouldHarm(t *testing.T) {
 		})
 	}
 }
+
+// The operator starts the kubelet only if the printed condition holds.
+func TestStepsStartAKubeletWhoseAnswerIsAlwaysUnknown(t *testing.T) {
+	for title, makeUnknown := range effort.FewOf(1, map[string]func(*fakenode.Node){
+		"no records of the runtime": func(n *fakenode.Node) {
+			maps.DeleteFunc(n.Others, func(name, _ string) bool { return strings.HasPrefix(name, "run/") })
+		},
+		"a script that may delete a file": func(n *fakenode.Node) {
+			n.Others[kubeletUnit] += "\n[Service]\nExecStartPre=/opt/pre.sh\n"
+			n.Others["opt/pre.sh"] = "#!/bin/sh\nif [ -e /run/clean ]; then rm -f /var/lib/kubelet/cpu_manager_state; fi\n"
+		},
+	}) {
+		t.Run(title, func(t *testing.T) {
+			mistyped, corrected := nodeWithUnit(t, "a: b: c"), nodeWithUnit(t, "maxPods: 110")
+			makeUnknown(mistyped)
+			makeUnknown(corrected)
+			o := newOperator(mistyped, nil)
+			said, _ := o.verify()
+			steps := withoutAlternatives(said.Actions)
+			answer, isBad := newOperator(corrected, nil).verify()
+			if answer.Good || isBad {
+				t.Fatalf("the corrected node has the answer %q, want an unknown one", answer.Answer)
+			}
+			if !isStop(steps[0]) || steps[len(steps)-1].Text != "unless the answer is bad (exit code 1), start the kubelet" {
+				t.Errorf("want a stop first, and a start that an unknown answer allows:\n%s", &o.log)
+			}
+		})
+	}
+}

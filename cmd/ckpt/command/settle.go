@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -42,31 +43,37 @@ func (w *podWait) goesOn(pods []string, limit time.Duration) bool {
 	return time.Since(w.began) < 3*limit
 }
 
+// pause waits a moment for these pods of the node snap, and shows that on a terminal. It returns false at once if there is no
+// reason to wait any longer, or if ctx ends.
+func (w *podWait) pause(ctx context.Context, env Env, snap *node.Snapshot, pods []string) bool {
+	if !w.goesOn(pods, env.settleTime) {
+		return false
+	}
+	if line := newProgress(env, "" /* unit */, nil /* fraction */); line != nil {
+		line.redraw(fmt.Sprintf("waiting for %s to start or end (%.0f s)", awaitedPods(snap, pods), time.Since(w.began).Seconds()))
+		defer line.clearLine()
+	}
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(500 * time.Millisecond):
+		return true
+	}
+}
+
 // assessOnceSettled assesses the node snap. If the answer is not good, and a pod that is starting or ending may be the reason,
 // it reads the node again with the options where. It returns the answer for the last reading.
 //
 // All questions about one node share wait, so that the command waits only once. preflight.Verify does not wait at all.
 func (o *verifyOptions) assessOnceSettled(cmd *cobra.Command, where host.Options, snap *node.Snapshot, how assess.Options,
 	wait *podWait) (*assess.Result, error) {
-	const interval = 500 * time.Millisecond
-	line := newProgress(o.env, "" /* unit */, nil /* fraction */)
-	defer line.clearLine()
 	for {
 		result, err := o.assessInTime(cmd, snap, how)
 		if err != nil || where.Pods != "" { // a list of pods cannot be read again, and would no longer fit the node
 			return result, err
 		}
-		pods := result.PassingObjections()
-		if !wait.goesOn(pods, o.env.settleTime) {
-			return result, nil
-		}
-		if line != nil {
-			line.redraw(fmt.Sprintf("waiting for %s to start or end (%.0f s)", awaitedPods(snap, pods), time.Since(wait.began).Seconds()))
-		}
-		select {
-		case <-cmd.Context().Done():
-			return nil, cmd.Context().Err()
-		case <-time.After(interval):
+		if !wait.pause(cmd.Context(), o.env, snap, result.PassingObjections()) {
+			return result, cmd.Context().Err()
 		}
 		snap, err = readNode(cmd.Context(), where)
 		if err != nil {

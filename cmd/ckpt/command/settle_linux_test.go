@@ -220,15 +220,19 @@ func verifyDuring(t *testing.T, delay time.Duration, change func(), flags []stri
 }
 
 // The kubelet gives the devices of an ending pod to the next one, while the old pod's cgroup is still there.
-func TestStrictCheckWaitsForAPodWhoseDeviceIsTaken(t *testing.T) {
+func TestCheckWaitsForAPodWhoseDeviceIsTaken(t *testing.T) {
 	n := newPodNode(t, podNeeds{extended: oneGPU})
 	n.kubeletRuns = true
 	devices := n.statesWith(map[string]podNeeds{webUID: {extended: oneGPU}})[fakenode.DeviceFile].(*kubelet.DeviceState)
 	devices.RegisteredDevices[gpuResource] = []string{"gpu-0"}
 	n.Encode(fakenode.DeviceFile, devices)
-	flags := append(n.write(false), "--strict")
+	flags := n.write(false)
 	setRunning(t, flags[1], dbUID, false)
 	if _, said, waited := verifyDuring(t, 0, func() {}, flags); waited == 0 || !strings.Contains(said, "none free") {
 		t.Errorf("verify waits %v, want a wait for the pod without a free device:\n%s", waited, said)
 	}
+	n.db.terminating = true
+	flags = n.write(true)
+	setRunning(t, flags[1], dbUID, false)
+	wantVerify(t, flags[1], exitGood, "will start", flags[2:]...)
 }

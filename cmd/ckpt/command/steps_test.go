@@ -77,7 +77,7 @@ func (o *operator) requireGuardedStarts(said advice) {
 			continue
 		}
 		followsAnswer := isCheck(steps[i-1]) || steps[i-1].Kind == assess.RunFix
-		if !followsAnswer || !strings.HasPrefix(a.Text, "if the answer ") {
+		if !followsAnswer || !strings.Contains(a.Text, " the answer ") {
 			o.T.Errorf("%q does not depend on an answer of ckpt:\n%s", a.Text, &o.log)
 		}
 	}

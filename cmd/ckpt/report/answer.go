@@ -150,6 +150,15 @@ func (a *NodeAnswer) warningMessages() (texts []string) {
 	return append(texts, rest...)
 }
 
+// runningInitWarning returns the warning that a restart may end the work of an init container, or nil. Unlike most warnings, it is
+// also shown among many nodes.
+func (a *NodeAnswer) runningInitWarning() *kubelet.Finding {
+	if a.result == nil {
+		return nil
+	}
+	return a.result.RunningInitWarning()
+}
+
 // firstOfEachCode shortens a list of findings for printing. shown has the first maxAlike findings of each code. rest
 // has one text for each code with more findings than that, which says how many were left out.
 func firstOfEachCode(all []kubelet.Finding) (shown []kubelet.Finding, rest []string) {

@@ -158,6 +158,8 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 			rows.Add("change", c.File+": delete the file, because it did not exist before the last fix")
 		case f.Undo:
 			rows.Add("change", c.File+": restore the version from before the last fix")
+		case c.Steps == nil && remedy.LacksNode(c.Change):
+			p.Answer(page.Good, c.File+": nothing to fix (not checked against a node).")
 		case c.Steps == nil: // the plan has no change for this file
 			p.Answer(page.Good, c.File+": nothing to fix.")
 		case node == nil && f.Refused:

@@ -35,10 +35,12 @@ type Nodes struct {
 	namesOnly         bool   // the list of pods was too large to read their specs
 	podListCommand    string // the command that could settle some answers with a list of pods
 
-	notStarting []nodeRow            // the nodes whose kubelet does not start
-	podsAtRisk  []nodeRow            // the nodes whose kubelet starts, but whose pods may lose something
-	warned      []nodeRow            // the nodes that only have warnings
-	unknown     map[string][]nodeRow // the nodes whose answer is unknown, by the reason; without those in withoutSys
+	notStarting []nodeRow // the nodes whose kubelet does not start
+	podsAtRisk  []nodeRow // the nodes whose kubelet starts, but whose pods may lose something
+	warned      []nodeRow // the nodes that only have warnings
+	// initializing are the good nodes on which a restart may end the work of an init container.
+	initializing []nodeRow
+	unknown      map[string][]nodeRow // the nodes whose answer is unknown, by the reason; without those in withoutSys
 	// names and paths count how many nodes have each name and path, including the nodes that are not listed.
 	names, paths map[string]int
 }
@@ -110,11 +112,17 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 	n.recordInputNotes(a, told)
 	row := n.newRow(a, told, path)
 	hasMismatches := a.result != nil && len(a.result.Mismatches) > 0 // containers differ from their assignments
+	runningInit := a.runningInitWarning()
+	if runningInit != nil && told.Outcome != Good {
+		row.impact = append(slices.Clip(row.impact), runningInit.Message)
+	}
 	switch {
 	case a.isBadOnlyByWarnings(), told.Outcome == Good && hasMismatches:
-		row.prefix = "warning: "
-		n.warned = append(n.warned, a.withWarnings(row))
+		n.warned = append(n.warned, row.withWarnings(a.warningMessages(), a.warningHints()))
 	case told.Outcome == Good:
+		if runningInit != nil {
+			n.initializing = append(n.initializing, row.withWarnings([]string{runningInit.Message}, []string{runningInit.Hint}))
+		}
 		if len(a.Files) == 0 {
 			n.withoutStateFiles++
 		}
@@ -201,16 +209,16 @@ func (a *NodeAnswer) stepsForTable(t Told) []page.Row {
 	return steps
 }
 
-// withWarnings returns row with the node's warnings as its problems, and their hints as its steps.
-func (a *NodeAnswer) withWarnings(row nodeRow) nodeRow {
-	row.problems = a.warningMessages()
-	if len(row.problems) > 0 {
-		row.problem = row.problems[0]
+// withWarnings returns the row with warnings as its problems, and their hints as its steps.
+func (r nodeRow) withWarnings(messages, hints []string) nodeRow {
+	r.prefix, r.problems = "warning: ", messages
+	if len(messages) > 0 {
+		r.problem = messages[0]
 	}
 	var steps output.Rows
-	steps.Add("fix", a.warningHints()...)
-	row.steps, row.fixSummary = steps, ""
-	return row
+	steps.Add("fix", hints...)
+	r.steps, r.fixSummary = steps, ""
+	return r
 }
 
 // maxEqualRows limits the table rows for nodes whose answer is unknown for the same reason. If there are more such
@@ -282,7 +290,7 @@ func (n *Nodes) writeSummary(unread error) error {
 	p.Prose(n.summary(unread))
 	var listed []nodeRow
 	unknown, _, _ := n.unknownNodes()
-	for _, rows := range [][]nodeRow{n.notStarting, n.podsAtRisk, n.warned, unknown} {
+	for _, rows := range [][]nodeRow{n.notStarting, n.podsAtRisk, n.warned, n.initializing, unknown} {
 		slices.SortStableFunc(rows, func(a, b nodeRow) int { return strings.Compare(a.name, b.name) })
 		listed = append(listed, rows...)
 	}
@@ -329,7 +337,7 @@ func (n *Nodes) summary(unread error) string {
 	}
 	addCount(n.withoutStateFiles, "node has no state files", "nodes have no state files")
 	addCount(len(n.podsAtRisk), "node has pods at risk", "nodes have pods at risk")
-	addCount(len(n.warned), "node has warnings", "nodes have warnings")
+	addCount(len(n.warned)+len(n.initializing), "node has warnings", "nodes have warnings")
 	addCount(n.withoutSys, "node could not be checked fully, because its copy has no /sys",
 		"nodes could not be checked fully, because their copies have no /sys")
 	addCount(len(unknownRows), "node could not be checked fully", "nodes could not be checked fully")

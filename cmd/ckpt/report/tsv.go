@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -13,8 +14,8 @@ import (
 // container's output in the pod's status.
 const maxTSV = 1900
 
-// tsvRow is one line of -o tsv, for a node or a file. effect is "stops", "loses" or "warns" for a bad node, and is
-// otherwise empty.
+// tsvRow is one line of -o tsv, for a node or a file. effect is "stops", "loses" or "warns" for a bad node. A good
+// node on which a restart may end an init container has "warns" too.
 type tsvRow struct {
 	name                          string
 	outcome                       assess.Outcome
@@ -68,9 +69,14 @@ func (a *NodeAnswer) tsvLines() string {
 func tsvRowOfNode(a *NodeAnswer, main Told) tsvRow {
 	row := tsvRowOf(a.Name, main)
 	row.outcome = a.overallOutcome()
-	if a.isBadOnlyByWarnings() {
+	switch runningInit := a.runningInitWarning(); {
+	case a.isBadOnlyByWarnings():
 		row.effect, row.problem = "warns", strings.Join(a.warningMessages(), "; ")
-	} else if row.problem == "" {
+	case runningInit != nil && row.outcome == assess.Good:
+		row.effect, row.problem, row.fix = "warns", runningInit.Message, runningInit.Hint
+	case runningInit != nil:
+		row.problem = cmp.Or(row.problem, a.Undecided) + "; " + runningInit.Message
+	case row.problem == "":
 		row.problem = a.Undecided
 	}
 	return row

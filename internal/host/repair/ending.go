@@ -94,8 +94,8 @@ func (j *Job) isServiceStopped(ctx context.Context) bool {
 	return state.Phase == Stopped || state.Phase == Failed
 }
 
-// stepsToStart returns the steps that start a stopped kubelet. They check the node first, unless the report has just said that
-// a start is safe.
+// stepsToStart returns the steps that start a stopped kubelet. They check the node first, unless the forecast for the whole node
+// says that a start is safe.
 func (j *Job) stepsToStart(ctx context.Context) (steps []string) {
 	p := &j.Plan
 	if !p.Refused() {
@@ -108,10 +108,11 @@ func (j *Job) stepsToStart(ctx context.Context) (steps []string) {
 			steps = append(steps, constraints.NoStart.Remedy)
 		}
 	}
-	if p.describesWholeNode() && !p.Awaits.exist() && p.Outlook == WillRun && j.filesAreInPlace() {
+	if !p.Awaits.exist() && p.Outlook == WillRun && j.filesAreInPlace() {
 		return append(steps, j.StartCommand())
 	}
-	return append(steps, "sudo ckpt verify"+p.ownFlags, assess.StartCondition(j.hasAcceptedLoss())+start)
+	hasWorked := j.Steps.stopsWorkingKubelet || (p.after != nil && p.after.Snapshot.Kubelet.Running)
+	return append(steps, "sudo ckpt verify"+p.ownFlags, assess.StartCondition(j.hasAcceptedLoss(), !hasWorked)+start)
 }
 
 // hasAcceptedLoss reports whether the user has accepted a loss, in this run or an earlier one. ckpt verify then has no good answer

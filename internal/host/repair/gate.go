@@ -73,6 +73,7 @@ func (r Request) finishesUndo(earlierRun *pending, dir *rewrite.Dir, onlyPath st
 func (j *Job) passGate(steps Steps, phase Phase, interruptedRun *pending) (Steps, error) {
 	p := &j.Plan
 	stopsWorkingKubelet := steps.Stop && phase.isUp()
+	steps.stopsWorkingKubelet = stopsWorkingKubelet
 	p.Accepted = p.risksThatNeedNoConsent(phase, interruptedRun)
 	isSafe := len(assess.NewRisks(p.Risks, p.Accepted)) == 0
 	isProvenSafe := isSafe && p.Outlook == WillRun
@@ -106,7 +107,20 @@ func (j *Job) passGate(steps Steps, phase Phase, interruptedRun *pending) (Steps
 		err = fmt.Errorf("nothing was changed: starting the kubelet may harm running pods\n%s\nto start the kubelet anyway, add --allow-loss",
 			riskyRestartAdvice(p.after))
 	}
+	if err == nil && stopsWorkingKubelet && !j.AllowLoss {
+		err = p.runningInitError()
+	}
 	return steps, err
+}
+
+// runningInitError refuses to stop a working kubelet if its next start may end the work of an init container, which waiting would
+// save. It returns nil if no such container runs.
+func (p *Plan) runningInitError() error {
+	if p.after == nil || p.after.RunningInitWarning() == nil {
+		return nil
+	}
+	return fmt.Errorf("nothing was changed: %s\nwait until the app containers have started, and run ckpt fix again\n"+
+		"to restart the kubelet anyway, add --allow-loss", p.after.RunningInitWarning().Message)
 }
 
 // risksThatNeedNoConsent returns the risks that do not hold up the start of a service in this phase. interruptedRun may be nil.

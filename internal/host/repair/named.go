@@ -228,7 +228,7 @@ func (r Request) addFileResult(plan *Plan, f *NamedFile, ofFile *assess.Result) 
 	case ofFile.Outcome == assess.Unknown:
 		plan.Notes = append(plan.Notes, f.File+": "+assess.InOneLine(ofFile))
 	}
-	if ofFile.Outcome == assess.Good && f.Steps != nil {
+	if ofFile.Outcome == assess.Good {
 		plan.Notes = append(plan.Notes, ofFile.Main.Notes...) // they say if another file stops the kubelet
 	}
 	if !isAccepted {

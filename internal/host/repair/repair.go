@@ -76,6 +76,8 @@ type Steps struct {
 	Down bool
 	// Obstacle is set if the service is already down and cannot be started, for example because it is masked.
 	Obstacle *Obstacle
+
+	stopsWorkingKubelet bool
 }
 
 // owesStart reports whether the kubelet is meant to run after the job, or as soon as that is safe.
@@ -111,6 +113,9 @@ func (j *Job) Recheck(ctx context.Context) error {
 	}
 	if !j.Plan.isSameAs(now) || now.Outlook.isWorseThan(j.Plan.Outlook) {
 		return ErrChanged
+	}
+	if j.Steps.stopsWorkingKubelet && !j.AllowLoss {
+		return now.runningInitError()
 	}
 	return nil
 }

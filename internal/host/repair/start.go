@@ -116,7 +116,7 @@ func (p *Plan) listsAsCost(risk assess.Risk) bool {
 	return change != nil && change.Lossy()
 }
 
-// Warnings describes the risks of a prepared job that need no consent, because every start of the kubelet has them.
+// Warnings describes the risks of a prepared job that every start of the kubelet has.
 func (j *Job) Warnings() []string {
 	if j.Plan.after == nil || j.Plan.Refused() || len(j.Plan.Files) == 0 {
 		return nil

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/kubeckpt/ckpt/internal/node"
 )
 
 const (
@@ -13,6 +15,15 @@ const (
 	settleTimeout  = 40 * time.Second
 	settleInterval = 2 * time.Second
 )
+
+// AwaitPods plans again for as long as pods that are just starting or ending may keep the job from restarting a working
+// kubelet. pause waits a moment for those pods, and returns false to give up.
+func (j *Job) AwaitPods(ctx context.Context, pause func(snap *node.Snapshot, pods []string) bool) (err error) {
+	for err == nil && len(j.Plan.Files) > 0 && j.Plan.after != nil && pause(j.Plan.after.Snapshot, j.Plan.after.PassingObjectionsToRestart()) {
+		j.Plan, err = j.planAgain(ctx)
+	}
+	return err
+}
 
 // withChangesAfterStop returns the plan that would replace p once the kubelet has stopped, so that the user agrees to that plan.
 // It returns p if the stop changes nothing. It also returns p if the new plan is unsafe, which checkPlanSurvivesStop handles.

@@ -14,10 +14,13 @@ import (
 // but a drain can fail, and an edit can be mistyped.
 
 // StartCondition returns the words before a start that follows a check. If the procedure accepts a loss, the check has a bad
-// answer even if all goes well.
-func StartCondition(acceptsLoss bool) string {
-	if acceptsLoss {
+// answer even if all goes well. Some nodes never get a good answer, which must not keep down a kubelet that was down already.
+func StartCondition(acceptsLoss, wasDown bool) string {
+	switch {
+	case acceptsLoss:
 		return "if the answer names no other problem, "
+	case wasDown:
+		return "unless the answer is bad (exit code 1), "
 	}
 	return "if the answer is good (exit code 0), "
 }
@@ -26,6 +29,7 @@ func StartCondition(acceptsLoss bool) string {
 type startGuard struct {
 	commands
 	acceptsLoss  bool
+	isDown       bool // the kubelet does not work before the procedure
 	needsPodList bool // the answer may be unknown without a list of pods
 }
 
@@ -71,14 +75,21 @@ func (g startGuard) withCurrentPodList(a Action, earlier []Action) Action {
 
 // guardedStart returns start with its condition, and before it a check unless the last of the earlier steps is one.
 func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action) {
-	switch last := earlier[len(earlier)-1]; {
+	last := earlier[len(earlier)-1]
+	switch {
 	case last.isCheck, last.Kind == RunFix:
 	case start.preparesDrain(): // the installed kubelet starts, without the change that the user asks about
 		steps = []Action{g.check("", false /* freshPodList */)}
 	default:
 		steps = g.finalCheck(earlier)
 	}
-	start.Text = StartCondition(g.acceptsLoss && !start.preparesDrain()) + start.Text
+	hasWorkedSince := slices.ContainsFunc(earlier, func(a Action) bool { return a.Kind == Drain })
+	wasDown := start.preparesDrain() || (g.isDown && !hasWorkedSince)
+	acceptsLoss := g.acceptsLoss && !start.preparesDrain()
+	start.Text = StartCondition(acceptsLoss, wasDown) + start.Text
+	if last.Kind == RunFix && wasDown && !acceptsLoss { // a failed write has the exit code of an unknown answer
+		start.Text += "; do not start it if ckpt fix could not write the files"
+	}
 	return append(steps, start)
 }
 

@@ -77,6 +77,9 @@ func AnswerFor(s *Scenario) Answer {
 		a.Outcome, a.Stops = Bad, ch.stops()
 		a.Problems, a.Actions, a.Simulated = a.advice.problems, a.advice.actions, a.advice.simulated
 		a.Start = ch.withDoubtOfCrash(a.Start)
+		if warning := a.advice.runningInit; warning != nil && !slices.ContainsFunc(a.found, isAboutRunningInit) {
+			a.found = append(slices.Clip(a.found), *warning)
+		}
 	case a.Gap != nil:
 		a.Outcome = Unknown
 	}

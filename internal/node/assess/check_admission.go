@@ -210,6 +210,12 @@ func (ch readmissionCheck) candidates(p problem.Problem) []candidate {
 		return ch.candidatesForStrictSetting(p, ch.relaxTopologyPolicy(p))
 	case admission.PodLevelOff:
 		return ch.candidatesForStrictSetting(p, ch.edit.set(p.Field, "true"))
+	case admission.EmptyStatus: // a working kubelet fills in the status when it starts the containers
+		hasApp := func(h startup.Holder) bool { return !ch.pods().Pod(h.Pod).RunsNoApp() }
+		if ch.Node.Kubelet.Running && !slices.ContainsFunc(p.Pods, hasApp) {
+			text := "before the kubelet is restarted, " + waitForAppContainers(ch.Node, p.Pods)
+			return []candidate{changing(Action{Kind: Manual, Text: text, when: draining})}
+		}
 	}
 	if admission.Cause(p.Cause) == admission.PluginLate || !slices.ContainsFunc(p.Pods, ch.hasStarted) {
 		return []candidate{ch.takeTheRisk(p)}

@@ -95,7 +95,7 @@ func (ch returningPodsCheck) candidates(p problem.Problem) (all []candidate) {
 // unknown whether the node has a device plugin; otherwise nil.
 func (e evidence) returningPodsGap() *gap.Gap {
 	lacksPlugin := func(p problem.Problem) bool { return p.Cause == podsReturn && p.Warning && p.Pods != nil }
-	if e.Node.PluginSockets != startup.SocketsUnknown || !slices.ContainsFunc(e.problems(), lacksPlugin) {
+	if !e.Node.PluginSockets.IsInDoubt() || !slices.ContainsFunc(e.problems(), lacksPlugin) {
 		return nil
 	}
 	why := errors.New("it is unknown whether the node has a device plugin")
@@ -114,8 +114,9 @@ func (e evidence) deviceFileGap() *gap.Gap {
 	// Pods have devices if they request extended resources, and the node has the socket of a device plugin. Each case
 	// below knows only one of these two facts.
 	requesting, withUnknownRequests := in.PodsRequestingDevices()
-	mayHavePlugin := in.PluginSockets == startup.SocketsUnknown && len(requesting) > 0
-	mayHaveRequests := in.PluginSockets == startup.SocketsFound && len(requesting) == 0 && len(withUnknownRequests) > 0
+	mayHavePlugin := in.PluginSockets.IsInDoubt() && len(requesting) > 0
+	showsPlugin := in.PluginSockets == startup.SocketsFound || in.PluginSockets == startup.SocketsSilent
+	mayHaveRequests := showsPlugin && len(requesting) == 0 && len(withUnknownRequests) > 0
 	mayBeDevices := podsHave(e.Node, requesting, "extended resources") + ", which may be devices"
 	var why string
 	switch {
@@ -124,7 +125,7 @@ func (e evidence) deviceFileGap() *gap.Gap {
 	case mayHavePlugin && in.DeviceFileIsBlank():
 		why = file + " lists no devices, and " + mayBeDevices
 	case mayHaveRequests && in.IsMissing(file):
-		why = "the node has a device plugin, but no " + file + ", so devices in use may be given to other pods"
+		why = "the node has the socket of a plugin, but no " + file + ", so devices in use may be given to other pods"
 	default:
 		return nil
 	}

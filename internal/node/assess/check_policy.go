@@ -75,6 +75,7 @@ func (ch policyTurnedOffCheck) candidates(p problem.Problem) []candidate {
 	} else {
 		turnOn.note = ch.howToKeepPolicy(p)
 	}
+	turnOn.actions[0].note = "if an NRI plugin or the DRA driver dra.cpu pins these pods, leave the policy off"
 	return slices.Concat([]candidate{turnOn}, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
 }
 

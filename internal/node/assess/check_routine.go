@@ -2,32 +2,42 @@ package assess
 
 import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // routineRiskCheck is for pods without a running app container, which any restart of the kubelet may reject. It only warns.
 type routineRiskCheck struct{ baseCheck }
 
-// find returns one warning for all pods that share a reason.
+// initRuns is the Cause of the warning for pods in which an init container runs.
+const initRuns problem.Cause = "init-runs"
+
+// find returns one warning for the pods in which an init container runs, and one for the others.
 func (ch routineRiskCheck) find() (all []problem.Problem) {
-	var reasons []string
-	uidsByReason := map[string][]string{}
-	for _, loss := range ch.routineRisks() {
-		reason := "the kubelet repeats the admission of all pods when it starts"
-		if loss.Rejection != nil {
-			reason = "the reason would be " + loss.Rejection.String()
+	warn := func(pods []startup.Holder, cause problem.Cause, one, many, hint string) {
+		if pods == nil {
+			return
 		}
-		reasons = addOnce(reasons, reason)
-		uidsByReason[reason] = append(uidsByReason[reason], loss.Pod)
+		warning := finding.PodRejected.Hinting(hint).At("", "")
+		warning.Message = "any restart of the kubelet may reject " + namedPods(ch.Node, pods) + ", " + words.Plural(len(pods), one, many) +
+			", if a device plugin registers late"
+		all = append(all, problem.Problem{Code: warning.Code, Cause: cause, Warning: true, Pods: pods, Finding: warning})
 	}
-	for _, reason := range reasons {
-		pods := holdersOf(uidsByReason[reason])
-		warning := finding.PodRejected.At("", "")
-		warning.Message = "any restart of the kubelet may reject " + namedPods(ch.Node, pods) + ", which " +
-			words.Plural(len(pods), "has", "have") + " no running app container; " + reason
-		warning.Hint = adviceAfterNextStart(ch.Node)
-		all = append(all, problem.Problem{Warning: true, Pods: pods, Finding: warning})
+	idle, initializing := ch.podsAtRoutineRisk()
+	afterStart := adviceAfterNextStart(ch.Node)
+	initHint := afterStart
+	if ch.Node.Kubelet.Running {
+		initHint = "before you restart the kubelet, " + waitForAppContainers(ch.Node, initializing)
 	}
+	warn(initializing, initRuns, "whose init container is still running", "whose init containers are still running", initHint)
+	warn(idle, "", "which has no running app container", "which have no running app container", afterStart)
 	return all
 }
+
+func waitForAppContainers(n *node.Snapshot, pods []startup.Holder) string {
+	return "wait until the app containers of " + podsPhrase(n, pods) + " have started"
+}
+
+func isAboutRunningInit(p problem.Problem) bool { return p.Cause == initRuns }

@@ -232,10 +232,9 @@ func lacksSpec(p *inventory.Pod) bool {
 // the kubelet may reject a pod that has yet to start, but that harms no running pod. The start is safe if no evidence
 // is missing, and every problem or doubt is about the admission of pods that have yet to start.
 func (e evidence) sparesRunningPods() bool {
-	isRunningPod := func(h startup.Holder) bool { return !e.pods().Pod(h.Pod).IsPending() }
 	for _, p := range decisiveProblems(e.problems()) {
 		isAboutAdmission := isReadmission(p) || p.Cause == podsReturn
-		if !isAboutAdmission || slices.ContainsFunc(p.Pods, isRunningPod) {
+		if !isAboutAdmission || slices.ContainsFunc(p.Pods, e.isAdmitted) {
 			return false
 		}
 	}

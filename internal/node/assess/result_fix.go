@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -204,14 +205,15 @@ func (r *Result) DoubtsOnlyPendingPods() bool {
 	return r.Outcome != Good && r.SparesRunningPods() && !slices.ContainsFunc(decisiveProblems(r.Main.found), isCertain)
 }
 
-// Undecided returns an error that names the missing evidence if the start cannot be simulated, so that no fix can
-// be planned; otherwise nil.
+// Undecided returns an error that names the missing evidence and a next step if the start cannot be simulated, so that
+// no fix can be planned; otherwise nil.
 func (f *Fix) Undecided() error {
 	if f.Before.Outcome != Unknown || f.Before.needsRepair() || f.Before.Main.Start.Undecided == "" {
 		return nil
 	}
 	subject := strings.TrimSpace("kubelet " + f.Before.Snapshot.Kubelet.Minor()) // the release may be unknown
-	return fmt.Errorf("%s cannot be judged: %w", subject, f.Before.Main.Gap.Err)
+	next := cmp.Or(f.Before.Main.Next, VerifyCommand(f.Before))
+	return fmt.Errorf("%s cannot be judged: %w\nnext: %s", subject, f.Before.Main.Gap.Err, next)
 }
 
 // Costs returns sentences that say how a change affects running pods.

@@ -1,9 +1,10 @@
 package assess
 
 import (
+	"slices"
+
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -24,20 +25,34 @@ func (r *Result) PassingObjections() (pods []string) {
 		}
 	}
 	admitted := a.scenario.simulateAdmission()
-	losses := filter(admitted.Losses, func(loss admission.Loss) bool { return loss.Rejection.NeedsLatePlugin() })
-	// With --strict, warnings count too. An ending pod gets a warning if its devices have already gone to another pod.
-	if r.Options.Strict {
-		losses = append(losses, a.scenario.routineRisks()...)
+	losses := admitted.Losses
+	if r.Options.Strict { // warnings count too
+		losses = slices.Concat(losses, a.scenario.routineRisks())
 	}
 	for _, loss := range losses {
-		if loss.Rejection != nil && a.scenario.isBrieflyStopped(loss.Pod, loss.Rejection.Container) {
+		if a.scenario.isPassingRejection(loss.Pod, loss.Rejection) {
 			pods = append(pods, loss.Pod)
 		}
 	}
 	for _, doubt := range admitted.Unknown {
-		if pod := a.scenario.pods().Pod(doubt.Pod); pod != nil && pod.MayAwaitInit() && a.scenario.isJustStarting(pod) {
+		pod := a.scenario.pods().Pod(doubt.Pod)
+		mayBeInInit := pod != nil && pod.MayAwaitInit() && a.scenario.isJustStarting(pod)
+		if mayBeInInit || a.scenario.isPassingRejection(doubt.Pod, doubt.Rejection) {
 			pods = append(pods, doubt.Pod)
 		}
 	}
 	return pods
+}
+
+// PassingObjectionsToRestart is like [Result.PassingObjections], but also has the pods whose init container has only just
+// started. Many init containers end within seconds.
+func (r *Result) PassingObjectionsToRestart() (pods []string) {
+	s := r.worstAnswer().scenario
+	_, initializing := s.podsAtRoutineRisk()
+	for _, h := range initializing {
+		if s.Node.Kubelet.Running && s.isJustStarting(s.pods().Pod(h.Pod)) {
+			pods = append(pods, h.Pod)
+		}
+	}
+	return append(pods, r.PassingObjections()...)
 }

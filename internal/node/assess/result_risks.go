@@ -3,6 +3,7 @@ package assess
 import (
 	"slices"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -40,10 +41,9 @@ func Risks(r *Result) (all []Risk) {
 	if r.Main.scenario == nil { // the answer depends on the release
 		return []Risk{doubtOf(r.Main.Gap, MissingEvidence)}
 	}
-	isRunning := func(h startup.Holder) bool { return !ch.pods().Pod(h.Pod).IsPending() }
 	if ch.File == "" { // admission depends on all files together
 		for _, p := range ch.readmissionLosses() {
-			p.Pods = filter(p.Pods, isRunning)
+			p.Pods = filter(p.Pods, ch.isAdmitted)
 			for _, text := range rejectionMessages(ch.Node, p) {
 				all = append(all, Risk{Kind: AtAdmission, Pods: podUIDs(p.Pods), Text: text})
 			}
@@ -72,6 +72,15 @@ func RoutineRiskTexts(r *Result) (texts []string) {
 		texts = append(texts, p.Finding.Message)
 	}
 	return texts
+}
+
+// RunningInitWarning returns the warning about pods that any restart may reject while an init container runs, or nil. Its hint
+// says how to avoid that.
+func (r *Result) RunningInitWarning() *kubelet.Finding {
+	if p := findFirst(r.Main.found, isAboutRunningInit); p != nil {
+		return &p.Finding
+	}
+	return nil
 }
 
 func doubtOf(g *gap.Gap, kind RiskKind) Risk {

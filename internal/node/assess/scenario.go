@@ -78,6 +78,10 @@ func (s *Scenario) pods() *inventory.Inventory {
 // mayRun reports whether a pod may still be on the node.
 func (s *Scenario) mayRun(h startup.Holder) bool { return s.pods().MayRun(h.Pod) }
 
+// isAdmitted reports whether a pod is on the node, whether or not any of its containers runs. A pod that has yet to return
+// after a boot is not.
+func (s *Scenario) isAdmitted(h startup.Holder) bool { return !s.pods().Pod(h.Pod).AwaitsStart }
+
 // fixPlan returns the changes that ckpt fix --allow-loss would make; nil if they are not known. The plan is made on
 // first use.
 func (s *Scenario) fixPlan() *remedy.Plan {

@@ -55,7 +55,7 @@ func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
 	}
 	byCost := map[string][]startup.Holder{}
 	for _, h := range s.withoutEvicted(c.Loses) {
-		cost := problem.Loss(c.File)
+		cost := lossIn(s.Node, c.File)
 		if slices.Contains(c.Waiting, h.Pod) {
 			cost = problem.WaitingLoss
 		}

@@ -1,16 +1,31 @@
 package assess
 
 import (
+	"slices"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
-// isBrieflyStopped reports whether a container that does not run may be about to start, or its pod about to go.
-func (s *Scenario) isBrieflyStopped(uid, container string) bool {
+// isPassingRejection reports whether a pod may be rejected only because it is starting or ending at this moment.
+func (s *Scenario) isPassingRejection(uid string, r *admission.Rejection) bool {
 	pod := s.pods().Pod(uid)
-	c := pod.Container(container)
-	if c == nil || c.Starts > 1 { // a container that has been restarted is probably crashing
+	if pod == nil {
+		return false
+	}
+	return slices.ContainsFunc(pod.Containers, func(c inventory.Container) bool {
+		isTheReason := pod.RunsNoApp()
+		if r.NeedsLatePlugin() {
+			isTheReason = c.Name == r.Container
+		}
+		return isTheReason && s.isBrieflyStopped(pod, c)
+	})
+}
+
+// isBrieflyStopped reports whether a container does not run, but may be about to start, or its pod about to go.
+func (s *Scenario) isBrieflyStopped(pod *inventory.Pod, c inventory.Container) bool {
+	if c.State == inventory.Running || c.Starts > 1 { // a container that has been restarted is probably crashing
 		return false
 	}
 	// The containers of a deleted pod end one after another. An init container ends long before its pod does.

@@ -1,16 +1,12 @@
 package assess
 
 import (
-	"slices"
-
 	"github.com/kubeckpt/ckpt/internal/node/admission"
-	"github.com/kubeckpt/ckpt/internal/node/inventory"
-	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// A routine risk is one that every restart has, to a pod with no running app container. An example is a GPU pod that cannot
-// get its image: the kubelet rejects it if the device plugin registers late. The node is healthy, and no step could end such a
-// risk. So it is only a warning, and holds up no repair.
+// A routine risk is that a restart rejects a pod with no running app container, because its device plugin registers late. An
+// example is a GPU pod that cannot get its image. The node is healthy, and no step could end such a risk. So it is only a warning.
 
 // routineRisks returns the routine risks of the simulated start.
 func (s *Scenario) routineRisks() []admission.Loss {
@@ -48,31 +44,35 @@ func (s *Scenario) takeRoutineRisks(out *admission.Outcome) (routine []admission
 	return routine
 }
 
-// isPassingRisk reports whether a rejection needs a late device plugin, and a restart just as the running kubelet takes on
-// or removes the pod. A kubelet creates a pod's cgroup right after admission, unless it has to wait for the network.
+// isPassingRisk reports whether a rejection needs a restart just as the running kubelet removes the pod, or takes it on while a
+// device plugin is late. A kubelet creates a pod's cgroup right after admission, unless it has to wait for the network.
 func (s *Scenario) isPassingRisk(loss admission.Loss) bool {
 	pod, observed := s.pods().Pod(loss.Pod), s.Node.Running
-	if pod == nil || !loss.Rejection.NeedsLatePlugin() || !observed.HasRunningPods() || !observed.KubeletRuns {
+	if pod == nil || !observed.HasRunningPods() || !observed.KubeletRuns {
 		return false
 	}
 	isTerminating := pod.Spec != nil && pod.Spec.Terminating
+	if !loss.Rejection.NeedsLatePlugin() {
+		return isTerminating && pod.RunsNoApp()
+	}
 	return isTerminating || (pod.AwaitsStart && !observed.NoNetwork)
 }
 
-// isRiskOfEveryRestart reports whether a loss can happen without a fault, a change or a reboot.
+// isRiskOfEveryRestart reports whether a loss needs only a late device plugin, and no fault, change or reboot.
 func (s *Scenario) isRiskOfEveryRestart(loss admission.Loss) bool {
 	returnsAfterBoot := s.pods().Pod(loss.Pod).AwaitsStart
-	lacksEntries := loss.Unpinned
-	if returnsAfterBoot || lacksEntries || loss.Replaced {
-		return false
+	return loss.Rejection.NeedsLatePlugin() && !returnsAfterBoot && !loss.Replaced
+}
+
+// podsAtRoutineRisk returns the pods with a routine risk. In those of initializing, an init container or a sidecar runs, so a
+// rejection also ends its work. No container runs in those of idle.
+func (s *Scenario) podsAtRoutineRisk() (idle, initializing []startup.Holder) {
+	for _, loss := range s.routineRisks() {
+		if pod := (startup.Holder{Pod: loss.Pod}); s.pods().Pod(loss.Pod).HasRunningContainer() {
+			initializing = append(initializing, pod)
+		} else {
+			idle = append(idle, pod)
+		}
 	}
-	if loss.Rejection.NeedsLatePlugin() { // no setting or state file has a part in that
-		return true
-	}
-	isFault := func(p problem.Problem) bool { return !p.Warning }
-	isNewOrEdited := func(p *inventory.Pod) bool {
-		return p.IsStatic() && (p.AwaitsStart || p.ManifestState() == inventory.Edited)
-	}
-	isChanged := s.isReconfigured() || s.Node.Since.Binary || slices.ContainsFunc(s.pods().Pods, isNewOrEdited)
-	return !isChanged && !slices.ContainsFunc(s.startProblems(), isFault)
+	return idle, initializing
 }

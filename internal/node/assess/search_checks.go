@@ -4,14 +4,12 @@ import "slices"
 
 // addChecks guards the starts in the solution for the plan t, and in the actions of each of its problems.
 func (out *solution) addChecks(t *trial) {
+	unchanged := t.search.node
 	guard := startGuard{
-		commands:     t.search.node.command,
+		commands:     unchanged.command,
+		isDown:       !unchanged.Node.Kubelet.Running && (!unchanged.Planned || out.stop != nil),
 		acceptsLoss:  slices.ContainsFunc(t.steps, func(st step) bool { return st.letsLossHappen || st.deletesNeededFile() }),
 		needsPodList: slices.ContainsFunc(out.actions, func(a Action) bool { return a.isCheck }),
-	}
-	// A doubt that no step can settle must not keep down a kubelet that only these steps have stopped.
-	if out.stop != nil && t.isVerifiable() && !guard.needsPodList && t.fixed.evidence().gap() != nil {
-		guard.acceptsLoss = true
 	}
 	out.actions = guard.guarded(t.withFixAfterEviction(out.actions, guard.needsPodList))
 	for i := range out.problems {

@@ -27,6 +27,8 @@ type solution struct {
 	notesOnActions []string
 	// doubtAfterFix is what stays unknown after ckpt fix, if the costs name it.
 	doubtAfterFix *gap.Gap
+	// runningInit is the warning about init containers that the start after the actions may end, or nil.
+	runningInit *problem.Problem
 	// simulated is set if the simulation has shown that the actions solve all problems, with only these costs.
 	simulated bool
 }
@@ -52,7 +54,18 @@ func (x *search) solve() solution {
 	out.addChecks(best)
 	out.costs = append(out.costs, best.costsOnReturn...)
 	out.addNoteOnAvoidingDrain(best)
+	out.addRunningInit(best)
 	return out
+}
+
+// addRunningInit adds the warning about init containers that the start after the plan t may end. A node whose kubelet does not
+// start has no such warning of its own.
+func (out *solution) addRunningInit(t *trial) {
+	out.runningInit = findFirst(t.fixed.problems(), isAboutRunningInit)
+	needsConsent := func(a Action) bool { return a.isFix() && !a.AllowLoss }
+	if n := t.fixed.Node; out.runningInit != nil && n.Kubelet.Running && slices.ContainsFunc(out.actions, needsConsent) {
+		out.notes = append(out.notes, "before you run ckpt fix, "+waitForAppContainers(n, out.runningInit.Pods))
+	}
 }
 
 // isPreemptedByEviction reports whether a step accepts a risk to pods that another step of the plan takes off the node.

@@ -170,7 +170,7 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved c
 	case strictTurnedOn || strictTurnedOff:
 		return "", errors.New("no CPUs were added; perhaps strict-cpu-reservation was turned on or off")
 	// CPUs also look added if the file has lost the entry of the pod that has them, as after an interrupted write.
-	case !added.IsEmpty() && len(p.input.UnlistedPods(old).Pods) > 0:
+	case !added.IsEmpty() && len(p.evidence().UnlistedPods(old).Pods) > 0:
 		return "", errors.New("pods that the file does not list may be using these CPUs")
 	case removed.IsEmpty():
 		return AdoptCPUs, nil

@@ -168,7 +168,7 @@ func (p *planner) rebuildActuated() *Step {
 	if !isDamaged || p.input.Running.Idle() || !admission.CrashesOnUnlistedPods(&p.input) {
 		return nil
 	}
-	allocated, _ := p.input.IntactContent(startup.AllocatedPods).(*kubelet.AllocatedState)
+	allocated, _ := p.evidence().IntactContent(startup.AllocatedPods).(*kubelet.AllocatedState)
 	if allocated == nil || len(allocated.Pods) == 0 {
 		return nil
 	}

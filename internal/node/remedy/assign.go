@@ -18,10 +18,7 @@ import (
 // It adds the new entries as steps to changes, which has a Change for each state file, by name. Only a file that the node deletes
 // before the kubelet starts has none, and new entries in that file would have no effect.
 func (p *planner) assignWaiting(changes map[string]*Change) {
-	// Which containers wait is judged by the files as a kubelet left them, before a remedy has added or dropped entries.
-	original := p.input
-	original.Files = filesAsWritten(p.input.Files, changes)
-	p.waiting = admission.WaitingPods(&original)
+	p.waiting = admission.WaitingPods(p.evidence())
 	if len(p.waiting) == 0 {
 		return
 	}
@@ -42,26 +39,6 @@ func (p *planner) assignWaiting(changes map[string]*Change) {
 	if memoryChange != nil && len(p.assigned.Memory)+len(recovered) > 0 {
 		p.acceptStep(memoryChange, p.addMemoryEntries(*start.Memory, recovered))
 	}
-}
-
-// filesAsWritten returns a copy of files in which each changed file says what a kubelet last wrote, as far as that is
-// known. It starts from the old bytes, and applies the leading steps that only restore or convert the file. It stops at
-// the first step that changes assignments.
-func filesAsWritten(files startup.Files, changes map[string]*Change) startup.Files {
-	files = maps.Clone(files)
-	for name, c := range changes {
-		files[name] = c.Old
-		for _, s := range c.Steps {
-			if !s.keepsContent() {
-				break
-			}
-			files[name] = s.newBytes
-		}
-		if files[name] == nil {
-			delete(files, name)
-		}
-	}
-	return files
 }
 
 // keepsContent reports whether the step only restores or converts a file, and so changes no assignment that a kubelet

@@ -134,7 +134,7 @@ type cpuRisk struct {
 // decide: CPUs that are added to a machine normally have higher numbers than all the old ones.
 func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpuset.CPUSet, reservationMoved bool) cpuRisk {
 	// The best evidence is whether the node's other files name pods that st lacks.
-	missingPods := p.input.UnlistedPods(st)
+	missingPods := p.evidence().UnlistedPods(st)
 	switch {
 	case missingPods.Unread:
 		return cpuRisk{basis: "other files of the node cannot be read, so a pod may have these CPUs", lossUnknown: true}

@@ -38,7 +38,7 @@ func (p *planner) podsWithDevices() *dependents {
 	isNamed := func(pod *inventory.Pod) bool {
 		return pod.MayExist() && bytes.Contains(p.input.Files[startup.DeviceCheckpoint], []byte(pod.UID))
 	}
-	if !p.input.RunsWithoutDevices() || slices.ContainsFunc(p.input.Inventory().Pods, isNamed) {
+	if !p.evidence().RunsWithoutDevices() || slices.ContainsFunc(p.evidence().Inventory().Pods, isNamed) {
 		return nil
 	}
 	return &dependents{whyNone: "no pod requests a device"}
@@ -47,7 +47,7 @@ func (p *planner) podsWithDevices() *dependents {
 // podsWithClaims needs a list of pods, or a node without a DRA driver. The state files alone are not enough, because they
 // show only the claims that containers name.
 func (p *planner) podsWithClaims() *dependents {
-	pods := p.input.PodsWithClaims()
+	pods := p.evidence().PodsWithClaims()
 	switch {
 	case p.input.DRADrivers == startup.DriversHaveClaims && len(pods) == 0: // the pods are gone, but their devices are still prepared
 		return nil
@@ -61,7 +61,7 @@ func (p *planner) podsWithClaims() *dependents {
 
 // podsWithPendingResize needs the specs of all pods that can be resized.
 func (p *planner) podsWithPendingResize() *dependents {
-	all := p.input.Inventory()
+	all := p.evidence().Inventory()
 	lacksSpec := func(pod *inventory.Pod) bool {
 		return pod.MayExist() && !pod.IsStatic() && p.input.Specs.ByUID[pod.UID] == nil
 	}

@@ -80,7 +80,7 @@ func (p *planner) lossByEmptying(file string) (losers []startup.Holder, lossUnkn
 	}
 	if nothingReadable := holders == nil; nothingReadable && kubelet.KindOfName(file) == kubelet.CPU {
 		// An empty state lists no pod, so these are all pods that may have exclusive CPUs according to the other files.
-		byOtherFiles := p.input.UnlistedPods(new(kubelet.CPUState))
+		byOtherFiles := p.evidence().UnlistedPods(new(kubelet.CPUState))
 		// All says that the other files name every admitted pod. Unread says that one of those files is damaged or unreadable.
 		if isComplete := byOtherFiles.All && !byOtherFiles.Unread; isComplete {
 			if len(byOtherFiles.Pods) == 0 {
@@ -109,7 +109,7 @@ func (p *planner) emptyState(kind kubelet.Kind) (content any, ok bool) {
 		}
 		return start.CPU, true
 	case kubelet.Device:
-		return new(kubelet.DeviceState), p.input.RunsWithoutDevices()
+		return new(kubelet.DeviceState), p.evidence().RunsWithoutDevices()
 	case kubelet.DRA:
 		return new(kubelet.DRAState), true
 	case kubelet.Allocated:

@@ -33,7 +33,7 @@ func (p *planner) computeLosses(c *Change) {
 		c.Steps[len(c.Steps)-1].Basis = "the manager's policy assigns nothing to pods"
 		return
 	}
-	inferred := p.input.InferAssignments()
+	inferred := p.evidence().InferAssignments()
 	if inferred == nil {
 		return
 	}
@@ -70,7 +70,7 @@ func (p *planner) assignsNothing(c *Change) bool {
 	if isStatic {
 		return false
 	}
-	if inferred := p.input.InferAssignments(); inferred != nil {
+	if inferred := p.evidence().InferAssignments(); inferred != nil {
 		return !slices.ContainsFunc(inferred.Assignments, isPinned)
 	}
 	// The containers cannot be seen, so the configuration has to be beyond doubt. A misspelt field turns a policy off.

@@ -30,7 +30,7 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 	case interruptedAt >= 0:
 		// An error that was found before the interrupted write still makes the loss unknown. Later findings do not count.
 		step.lossUnknown = slices.ContainsFunc(findings[:interruptedAt], isError)
-		step.losers = p.input.PodsUnlistedInMemory(st)
+		step.losers = p.evidence().PodsUnlistedInMemory(st)
 		if step.losers != nil {
 			step.Basis = "the file has no owner for some used memory, and pods that are missing from the file may be using that memory"
 		} else { // for example, the totals are off by exactly the request of one container

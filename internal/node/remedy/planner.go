@@ -13,24 +13,42 @@ import (
 
 // This file has the loop that tries the remedies on each state file, and decides which of their steps to keep.
 
-// planChanges applies the remedies to the planner's copy of each state file, and returns the changes by file name. A
-// change has no steps if its file stays as it is.
-func (p *planner) planChanges() map[string]*Change {
-	changes := map[string]*Change{}
+// planChanges applies the remedies to the planner's copy of each state file, and stores the changes in p.changes.
+func (p *planner) planChanges() {
+	p.changes = map[string]*Change{}
 	for _, f := range startup.StateFiles {
 		// To change a file that the node deletes before the kubelet starts would have no effect.
 		_, discarded := p.input.Discarded[f.Name]
 		// With --only, the start of the other managers is not simulated, so nothing would check a change of their files.
 		isSelected := p.input.Only == "" || p.input.Only == kubelet.KindOfName(f.Name)
 		if isSelected && !discarded {
-			changes[f.Name] = p.planChange(f.Name)
+			p.changes[f.Name] = p.planChange(f.Name)
 		}
 	}
 	if p.mayAdapt {
-		p.assignWaiting(changes)
-		p.freeUnused(changes)
+		p.assignWaiting(p.changes)
+		p.freeUnused(p.changes)
 	}
-	return changes
+}
+
+// evidence returns the node with each file in p.changes as a kubelet last wrote it, as far as that is known. Only this may show
+// what pods have: a file that the plan has emptied or rebuilt proves nothing. Steps that restore or convert a file are applied.
+func (p *planner) evidence() *startup.Input {
+	in := p.input
+	in.Files = maps.Clone(in.Files)
+	for name, c := range p.changes {
+		in.Files[name] = c.Old
+		for _, s := range c.Steps {
+			if !s.keepsContent() {
+				break
+			}
+			in.Files[name] = s.newBytes
+		}
+		if in.Files[name] == nil {
+			delete(in.Files, name)
+		}
+	}
+	return &in
 }
 
 // planChange tries the remedies on one file, from the least to the most drastic, and applies those that help to the

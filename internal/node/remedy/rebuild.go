@@ -50,7 +50,7 @@ func (p *planner) cpuStateMayLackPods() bool {
 	if p.input.Running.OverridesFiles() { // pods run while the kubelet is down, so their cgroups are the better evidence
 		return true
 	}
-	namedOnlyByOtherFiles := p.input.UnlistedPods(st).Pods
+	namedOnlyByOtherFiles := p.evidence().UnlistedPods(st).Pods
 	return len(namedOnlyByOtherFiles) > 0
 }
 
@@ -58,7 +58,7 @@ func (p *planner) cpuStateMayLackPods() bool {
 // runtime shows. Entries of the old file are kept unless they conflict with those CPUs. It returns nil if the containers
 // were not observed, or if no container would lose its CPUs without a rebuild.
 func (p *planner) rebuildCPUs() *Step {
-	inferred := p.input.InferAssignments()
+	inferred := p.evidence().InferAssignments()
 	if inferred == nil {
 		return nil
 	}
@@ -172,7 +172,7 @@ func unionOfCPUs(entries map[string]string) cpuset.CPUSet {
 func (p *planner) rebuildMemory() *Step {
 	old := p.input.IntactMemoryState()
 	intact := old != nil
-	inferred := p.input.InferAssignments()
+	inferred := p.evidence().InferAssignments()
 	if inferred == nil {
 		return nil
 	}

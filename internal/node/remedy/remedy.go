@@ -58,9 +58,10 @@ type Change struct {
 	Idle   bool             `json:"idle,omitempty"`
 	// Waiting are the UIDs among Loses that lack an entry for a container that does not run.
 	Waiting []string `json:"-"`
-	// refusal is set instead of Steps for a single file that cannot be fixed. It is not exported, because the released type
-	// report.Fixed embeds Change.
-	refusal *Refusal
+
+	// The fields below are for single files. They are not exported, because the released type report.Fixed embeds Change.
+	refusal   *Refusal // set instead of Steps if the file cannot be fixed
+	lacksNode bool
 }
 
 // Lossy reports whether the change may take an assignment, such as CPUs, memory or a claim, from a pod. An operator has
@@ -170,10 +171,10 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 		return Plan{}, err
 	}
 	p.mayAdapt = hasUsableConfig(before) && !restoreOnly
-	changes := p.planChanges()
+	p.planChanges()
 	plan := Plan{Release: in.Releases[0], Before: before, Changes: []Change{}}
 	for _, f := range startup.StateFiles {
-		change := changes[f.Name]
+		change := p.changes[f.Name]
 		if change == nil || change.Steps == nil {
 			continue
 		}
@@ -276,6 +277,8 @@ type planner struct {
 	ctx         context.Context
 	input       startup.Input
 	restoreOnly bool // the planner may only undo damage
+	// changes has the files that are planned so far, by name. A change has no steps if its file stays as it is.
+	changes map[string]*Change
 	// last caches the latest start that simulateWith has simulated, and lastFiles are the state files of that start.
 	last      startup.Result
 	lastFiles startup.Files

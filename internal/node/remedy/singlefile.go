@@ -46,6 +46,15 @@ func Refused(r *Refusal) Change { return Change{refusal: r} }
 // RefusalOf returns why a change of a single file was refused, or nil.
 func RefusalOf(c Change) *Refusal { return c.refusal }
 
+// WithoutNode marks the change of a kubelet's file that was not checked against a node.
+func WithoutNode(c Change) Change {
+	c.lacksNode = true
+	return c
+}
+
+// LacksNode reports whether c comes from [WithoutNode].
+func LacksNode(c Change) bool { return c.lacksNode }
+
 // NewSingleFile starts a change without steps for the file blob. o says how to read the file; its releases and gates are
 // ignored. names has the file's kind and the names of its pods.
 func NewSingleFile(blob []byte, o kubelet.Options, names edits.File) *SingleFile {

@@ -20,7 +20,12 @@ const (
 	SocketsUnknown PluginSockets = ""
 	SocketsNone    PluginSockets = "none"
 	SocketsFound   PluginSockets = "found"
+	// SocketsSilent means that a socket does not answer beside a running kubelet. It may be a leftover, or a device plugin has crashed.
+	SocketsSilent PluginSockets = "silent"
 )
+
+// IsInDoubt reports whether the node may or may not have a device plugin.
+func (s PluginSockets) IsInDoubt() bool { return s == SocketsUnknown || s == SocketsSilent }
 
 // DRADrivers is what a node shows of its DRA drivers, apart from the claims in dra_manager_state.
 type DRADrivers int

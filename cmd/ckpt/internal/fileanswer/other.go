@@ -134,7 +134,7 @@ func (b *builder) describeForeign() {
 		}
 		b.answer.Next = "copy the whole file again; if it is also truncated on the node, run there: sudo ckpt fix"
 	case b.finding(finding.Compressed) != nil:
-		b.say("is compressed, so ckpt cannot check it")
+		b.say("is compressed, so it was not checked as a state file")
 		b.answer.Next = b.finding(finding.Compressed).Hint
 	case b.finding(finding.KubeletConfig) != nil:
 		b.say("is a kubelet configuration, not a state file")
