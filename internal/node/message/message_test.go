@@ -18,18 +18,41 @@ var update = flag.Bool("update", false, "rewrite the tables of docs/errors.md")
 // wrapper is what kubelets put before each error in reading a state file. The page spells it out only once.
 var wrapper = regexp.MustCompile(`^(could not restore state from checkpoint|failed to get checkpoint dra_manager_state): (… )?([^…])`)
 
+// The messages of plainTopics are in plain words, so their meaning would only repeat them. crypticEntries are the exceptions.
+var (
+	plainTopics = []string{
+		changedMachine.Title, changedConfig.Title, wrongConfig.Title, wrongFlag.Title, rejectedPod.Title, unscheduledPod.Title, waitingPod.Title,
+	}
+	crypticEntries = []string{
+		"memory-amounts-changed", "hugepage-size-gone", "reserved-memory-inexact", "topology-affinity", "status-topology-affinity",
+		"too-little-numa-memory", "numa-node-in-other-group", "driver-checkpoint-corrupt", "driver-checkpoint-unreadable", "claim-not-unprepared",
+	}
+)
+
 func tableOf(topic Topic) string {
-	table := "| Message | Meaning | Cause |\n|---|---|---|\n"
+	table := "| Message | Explanation |\n|---|---|\n"
+	var explanations []string
+	messages := map[string][]string{} // entries with the same explanation share a row
 	for _, e := range topic.Entries {
 		values := namedValues(e)
-		var texts []string
+		explanation := asSentence(e.Cause)
+		if !slices.Contains(plainTopics, topic.Title) || slices.Contains(crypticEntries, e.ID) {
+			explanation = asSentence(e.Say(values)) + " " + explanation
+		}
+		texts, seen := messages[explanation]
+		if !seen {
+			explanations = append(explanations, explanation)
+		}
 		for _, text := range e.Texts {
 			code := "`" + wrapper.ReplaceAllString(text.Fill(values), "… $3") + "`"
 			if !slices.ContainsFunc(texts, func(t string) bool { return strings.EqualFold(t, code) }) {
 				texts = append(texts, code)
 			}
 		}
-		table += fmt.Sprintf("| %s | %s | %s |\n", strings.Join(texts, "<br>"), asSentence(e.Say(values)), asSentence(e.Cause))
+		messages[explanation] = texts
+	}
+	for _, explanation := range explanations {
+		table += fmt.Sprintf("| %s | %s |\n", strings.Join(messages[explanation], "<br>"), explanation)
 	}
 	return table
 }
