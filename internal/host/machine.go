@@ -16,9 +16,7 @@ import (
 // Machine is a node's CPUs and memory, with what could not be read of them and where they were read from.
 type Machine struct {
 	sysfs.Reading
-	// Described is set if the machine was read from a description instead of /sys.
-	Described bool
-	kernel    bool // /sys is the kernel's own, and all of it could be read
+	kernel bool // /sys is the kernel's own, and all of it could be read
 }
 
 var errNoSys = errors.New("this copy has no /sys")
@@ -192,7 +190,7 @@ func (opts Options) readDescription() (Machine, error) {
 	if err != nil {
 		return Machine{}, fmt.Errorf("%q: %w", opts.Machine, opts.maskParseError(err))
 	}
-	return Machine{Reading: sysfs.Reading{Machine: described}, Described: true}, nil
+	return Machine{Reading: sysfs.Reading{Machine: described}}, nil
 }
 
 // openKernelDir opens the directory name, "sys" or "proc", of the node at root. If override is not empty, it opens that

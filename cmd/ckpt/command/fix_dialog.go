@@ -213,7 +213,7 @@ func choicesAfterRefusal(plan repair.Plan) (rows output.Rows) {
 	if plan.Assessment == nil || (plan.Refusal != repair.Loss && plan.Refusal != repair.OtherAdvice) {
 		return nil
 	}
-	command, costs := assess.LossyAlternative(plan.Assessment)
+	command, costs := plan.Assessment.LossyAlternative()
 	if command == "" {
 		return nil
 	}

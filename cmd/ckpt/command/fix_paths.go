@@ -59,7 +59,7 @@ func (o *fixOptions) fixKubeletDir(cmd *cobra.Command, job *repair.Job, where ho
 	if o.output == "text" {
 		err = report.WriteNode(cmd.OutOrStdout(), report.Text, report.AnswerOf(result), o.reportOptions())
 	} else if result.Outcome != assess.Good {
-		printNote(cmd, assess.InOneLine(result))
+		printNote(cmd, result.InOneLine())
 	}
 	return exitAfterWrite(result.Outcome, err)
 }

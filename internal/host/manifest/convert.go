@@ -25,7 +25,6 @@ func loadManifest(s storedManifest) Manifest {
 	return Manifest{Masked: s.Masked, Facts: loadFacts(s.Facts), Index: input.Index(s.Index)}
 }
 
-// storeFacts converts the facts about a node to the form that is stored in ckpt-collect.json.
 func storeFacts(v Facts) storedFacts {
 	return storedFacts{
 		Launch:    storeLaunch(v.Launch),
@@ -52,7 +51,6 @@ func storeFacts(v Facts) storedFacts {
 	}
 }
 
-// loadFacts converts the facts about a node from the form that is stored in ckpt-collect.json.
 func loadFacts(s storedFacts) Facts {
 	return Facts{
 		Launch:    loadLaunch(s.Launch),
@@ -77,19 +75,16 @@ func loadFacts(s storedFacts) Facts {
 	}
 }
 
-// storeCgroups converts the faults of the reserved cgroups to the form that is stored in ckpt-collect.json.
 func storeCgroups(v node.ReservedCgroups) storedCgroups {
 	store := func(f node.CgroupFault) storedCgroupFault { return storedCgroupFault(f) }
 	return storedCgroups{Driver: v.Driver, Faults: collections.MapValues(v.Faults, store)}
 }
 
-// loadCgroups converts the faults of the reserved cgroups from the form that is stored in ckpt-collect.json.
 func loadCgroups(s storedCgroups) node.ReservedCgroups {
 	load := func(f storedCgroupFault) node.CgroupFault { return node.CgroupFault(f) }
 	return node.ReservedCgroups{Driver: s.Driver, Faults: collections.MapValues(s.Faults, load)}
 }
 
-// storeLaunch converts the description of how the kubelet is started to the form that is stored in ckpt-collect.json.
 func storeLaunch(v launch.Result) storedLaunch {
 	return storedLaunch{
 		storedLayout: storeLayout(v.Layout),
@@ -101,7 +96,6 @@ func storeLaunch(v launch.Result) storedLaunch {
 	}
 }
 
-// loadLaunch converts the description of how the kubelet is started from the form that is stored in ckpt-collect.json.
 func loadLaunch(s storedLaunch) launch.Result {
 	return launch.Result{
 		Layout:   loadLayout(s.storedLayout),
@@ -113,7 +107,6 @@ func loadLaunch(s storedLaunch) launch.Result {
 	}
 }
 
-// storeLayout converts the kubelet's service, arguments and paths to the form that is stored in ckpt-collect.json.
 func storeLayout(v node.Layout) storedLayout {
 	return storedLayout{
 		Distribution:  v.Distribution,
@@ -139,7 +132,6 @@ func storeLayout(v node.Layout) storedLayout {
 	}
 }
 
-// loadLayout converts the kubelet's service, arguments and paths from the form that is stored in ckpt-collect.json.
 func loadLayout(s storedLayout) node.Layout {
 	return node.Layout{
 		Distribution:  s.Distribution,
@@ -197,7 +189,6 @@ func storeObservation(v running.Observation) storedObservation {
 	}
 }
 
-// loadObservation converts what was observed of the running pods from the form that is stored in ckpt-collect.json.
 func loadObservation(s storedObservation) running.Observation {
 	return running.Observation{
 		Pods:           collections.MapSlice(s.Pods, loadPod),
@@ -216,7 +207,6 @@ func loadObservation(s storedObservation) running.Observation {
 	}
 }
 
-// storePod converts a running pod to the form that is stored in ckpt-collect.json.
 func storePod(v running.Pod) storedPod {
 	return storedPod{
 		UID:         v.UID,
@@ -231,7 +221,6 @@ func storePod(v running.Pod) storedPod {
 	}
 }
 
-// loadPod converts a running pod from the form that is stored in ckpt-collect.json.
 func loadPod(s storedPod) running.Pod {
 	return running.Pod{
 		UID:         s.UID,
@@ -246,7 +235,6 @@ func loadPod(s storedPod) running.Pod {
 	}
 }
 
-// storeContainer converts a container of a running pod to the form that is stored in ckpt-collect.json.
 func storeContainer(v running.Container) storedContainer {
 	return storedContainer{
 		Name:          v.Name,
@@ -266,7 +254,6 @@ func storeContainer(v running.Container) storedContainer {
 	}
 }
 
-// loadContainer converts a container of a running pod from the form that is stored in ckpt-collect.json.
 func loadContainer(s storedContainer) running.Container {
 	return running.Container{
 		Name:          s.Name,
@@ -286,7 +273,6 @@ func loadContainer(s storedContainer) running.Container {
 	}
 }
 
-// storeDriver converts a DRA driver's checkpoint to the form that is stored in ckpt-collect.json.
 func storeDriver(v dradriver.Checkpoint) storedDriver {
 	return storedDriver{
 		Driver:  v.Driver,
@@ -296,7 +282,6 @@ func storeDriver(v dradriver.Checkpoint) storedDriver {
 	}
 }
 
-// loadDriver converts a DRA driver's checkpoint from the form that is stored in ckpt-collect.json.
 func loadDriver(s storedDriver) dradriver.Checkpoint {
 	return dradriver.Checkpoint{
 		Driver:  s.Driver,
@@ -306,12 +291,10 @@ func loadDriver(s storedDriver) dradriver.Checkpoint {
 	}
 }
 
-// storeHolders converts a list of pods and the resources that they hold to the form that is stored in ckpt-collect.json.
 func storeHolders(v []startup.Holder) []storedHolder {
 	return collections.MapSlice(v, func(h startup.Holder) storedHolder { return storedHolder(h) })
 }
 
-// loadHolders converts a list of pods and the resources that they hold from the form that is stored in ckpt-collect.json.
 func loadHolders(s []storedHolder) []startup.Holder {
 	return collections.MapSlice(s, func(h storedHolder) startup.Holder { return startup.Holder(h) })
 }

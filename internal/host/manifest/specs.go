@@ -79,7 +79,6 @@ func setByName[T ~int](value *T, names []string, name []byte) error {
 	return nil
 }
 
-// storeSpec converts a pod's spec to the form that is stored in ckpt-collect.json.
 func storeSpec(v inventory.Spec) storedSpec {
 	return storedSpec{
 		UID:              v.UID,
@@ -103,7 +102,6 @@ func storeSpec(v inventory.Spec) storedSpec {
 	}
 }
 
-// loadSpec converts a pod's spec from the form that is stored in ckpt-collect.json.
 func loadSpec(s storedSpec) inventory.Spec {
 	return inventory.Spec{
 		UID:              s.UID,
@@ -127,24 +125,20 @@ func loadSpec(s storedSpec) inventory.Spec {
 	}
 }
 
-// storeContainerSpec converts a container's spec to the form that is stored in ckpt-collect.json.
 func storeContainerSpec(v inventory.ContainerSpec) storedContainerSpec {
 	return storedContainerSpec{Name: v.Name, Role: storedRole(v.Role), Resources: storeResources(v.Resources),
 		State: storedState(v.State), Restarts: v.Restarts, Allocated: v.Allocated, ResizePolicy: v.ResizePolicy, Claimed: v.Claimed}
 }
 
-// loadContainerSpec converts a container's spec from the form that is stored in ckpt-collect.json.
 func loadContainerSpec(s storedContainerSpec) inventory.ContainerSpec {
 	return inventory.ContainerSpec{Name: s.Name, Role: inventory.Role(s.Role), Resources: loadResources(s.Resources),
 		State: inventory.State(s.State), Restarts: s.Restarts, Allocated: s.Allocated, ResizePolicy: s.ResizePolicy, Claimed: s.Claimed}
 }
 
-// storeResources converts requests and limits to the form that is stored in ckpt-collect.json.
 func storeResources(v kubelet.Requirements) storedResources {
 	return storedResources{Requests: v.Requests, Limits: v.Limits}
 }
 
-// loadResources converts requests and limits from the form that is stored in ckpt-collect.json.
 func loadResources(s storedResources) kubelet.Requirements {
 	return kubelet.Requirements{Requests: s.Requests, Limits: s.Limits}
 }

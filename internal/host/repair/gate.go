@@ -55,7 +55,7 @@ func (r Request) refusalOf(p *Plan) Refusal {
 // acceptsHarmOf reports whether the user accepts what a named file does to pods. ofFile is the assessment of that file.
 // isUsersChoice is set if the user has asked for the file's content, in this run or with an earlier --reseal.
 func (r Request) acceptsHarmOf(ofFile *assess.Result, isUsersChoice bool) bool {
-	onlyHarmsPods := ofFile.Outcome == assess.Bad && !ofFile.Main.Stops && !assess.MayCrash(ofFile)
+	onlyHarmsPods := ofFile.Outcome == assess.Bad && !ofFile.Main.Stops && !ofFile.MayCrash()
 	return r.AllowLoss && onlyHarmsPods && isUsersChoice
 }
 
@@ -93,11 +93,11 @@ func (j *Job) passGate(steps Steps, phase Phase, interruptedRun *pending) (Steps
 		}
 	case stopsWorkingKubelet && p.Outlook == WillFail:
 		err = fmt.Errorf("nothing was changed: the kubelet is running, and would not come back after a restart, even with these changes\n"+
-			"run %s, and follow its advice first", assess.VerifyCommand(p.after))
+			"run %s, and follow its advice first", p.after.VerifyCommand())
 	case stopsWorkingKubelet && j.missingFile != "":
 		err = fmt.Errorf("nothing was changed: the kubelet is running, and would not come back after a restart, because %s is missing\n"+
 			"put it back, and run ckpt fix again", j.missingFile)
-	case stopsWorkingKubelet && p.after != nil && assess.MayCrash(p.after):
+	case stopsWorkingKubelet && p.after != nil && p.after.MayCrash():
 		err = errors.New("nothing was changed: the kubelet is running, and may not survive a restart\n" +
 			"cause: with cgroupsPerQOS false, this kubelet crashes if actuated_pods_state lacks a running pod\n" +
 			"stop the kubelet, and follow the advice of ckpt verify")
@@ -168,16 +168,8 @@ func (p *Plan) riskyRestartError() error {
 // riskyRestartAdvice tells the operator how to find out whether a restart is safe. after is the assessment of the node with the
 // planned files; it may be nil.
 func riskyRestartAdvice(after *assess.Result) string {
-	// WithSpecs is the command that asks again with a list of the pods. It is empty if the answer suggests no such command.
-	podListWouldHelp := after != nil && after.Main.WithSpecs != ""
-	if !podListWouldHelp {
-		return "to find out more, run " + assess.VerifyCommand(after)
+	if command := after.FixWithPodList(); command != "" {
+		return "to check the pods, run " + command
 	}
-	command := "sudo ckpt fix" + after.Options.Flags
-	if asked := after.Snapshot.Releases; len(asked) > 0 {
-		command += " --kubelet " + asked[0]
-	}
-	// On the node, kubectl can use the kubelet's credentials. With --root, the paths of those credentials would be wrong.
-	runsOnNode := !after.Snapshot.IsBelowRoot()
-	return "to check the pods, run " + assess.WithPodList(command, after.Snapshot, runsOnNode)
+	return "to find out more, run " + after.VerifyCommand()
 }

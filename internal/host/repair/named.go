@@ -210,23 +210,23 @@ func (r Request) addFileResult(plan *Plan, f *NamedFile, ofFile *assess.Result) 
 	isAccepted := r.acceptsHarmOf(ofFile, f.Steps != nil || slices.Contains(snap.Resealed, name))
 	switch {
 	case reseals(f.Change) && ofFile.Main.Stops:
-		refusal := remedy.NotResealed(assess.FaultOfEdit(ofFile))
+		refusal := remedy.NotResealed(ofFile.FaultOfEdit())
 		refusal.Alternative = "if your edit is not the cause, revert the edit; then, " + askNode
 		f.refuse(refusal)
 	case reseals(f.Change): // the risks of an edit depend on the whole node, so the caller adds them
 	case isAccepted:
-		plan.fileRisks = append(plan.fileRisks, assess.Risks(ofFile)...)
+		plan.fileRisks = append(plan.fileRisks, ofFile.Risks()...)
 	case ofFile.Outcome == assess.Bad && f.Steps == nil:
-		refusal := &remedy.Refusal{Condition: "intact, but it does not fit its node", Cause: assess.InOneLine(ofFile), WayOut: []string{askNode}}
+		refusal := &remedy.Refusal{Condition: "intact, but it does not fit its node", Cause: ofFile.InOneLine(), WayOut: []string{askNode}}
 		if f.MayKeepEdit {
 			refusal.Alternative = assess.AdviceToKeepEdit(snap, ofFile.Options)
 		}
 		f.refuse(refusal)
 		plan.Notes = append(plan.Notes, assess.NotesOnResealed(snap, []remedy.Change{{File: name}})...)
 	case ofFile.Outcome == assess.Bad:
-		plan.Notes = append(plan.Notes, "after this fix, "+assess.InOneLine(ofFile)+"; "+askNode)
+		plan.Notes = append(plan.Notes, "after this fix, "+ofFile.InOneLine()+"; "+askNode)
 	case ofFile.Outcome == assess.Unknown:
-		plan.Notes = append(plan.Notes, f.File+": "+assess.InOneLine(ofFile))
+		plan.Notes = append(plan.Notes, f.File+": "+ofFile.InOneLine())
 	}
 	if ofFile.Outcome == assess.Good {
 		plan.Notes = append(plan.Notes, ofFile.Main.Notes...) // they say if another file stops the kubelet

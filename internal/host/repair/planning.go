@@ -65,7 +65,7 @@ func (r Request) planForNode(ctx context.Context, v views) (Plan, error) {
 	}
 	plan := Plan{Assessment: fix, onNode: true, oldLogDir: oldLogDir(root, deviceFile), namesSeveralFiles: len(r.files) > 1}
 	if plan.namesSeveralFiles {
-		plan.FilesOutcome, err = assess.OutcomeOfFiles(fix.After, r.files)
+		plan.FilesOutcome, err = fix.After.OutcomeOfFiles(r.files)
 		if err != nil {
 			return Plan{}, err
 		}
@@ -116,7 +116,7 @@ func (p *Plan) forecastForNode(ctx context.Context, v views) error {
 	}
 	p.setForecast(v, after)
 	own := assessed[v.own.snap]
-	p.Harm = assess.Risks(own)
+	p.Harm = own.Risks()
 	p.recovery = slices.Concat(own.Main.Fix, own.Main.NotesOnUndoneEdits())
 	return nil
 }
@@ -126,7 +126,7 @@ func (p *Plan) setForecast(v views, after *assess.Result) {
 	snap := after.Snapshot
 	p.after = after
 	p.Outlook = outlookOf(after)
-	p.Risks = assess.Risks(after)
+	p.Risks = after.Risks()
 	p.Awaits = v.changes
 	p.ownFlags = v.own.options.Flags
 	p.Live = snap.Running.HasRunningPods()

@@ -96,13 +96,13 @@ func (j *Job) Impact() []string {
 	concernsStart := j.Steps.Stop || j.Steps.owesStart() || acceptsLaterStart || p.Refusal == RiskyRestart || isUndoUnderPods || writesForOneManager
 	switch {
 	case p.describesWholeNode() && p.Outlook == WillFail && p.Refusal == RiskyRestart:
-		return []string{assess.InOneLine(p.after)}
+		return []string{p.after.InOneLine()}
 	case p.describesWholeNode():
 		return nil
 	case !concernsStart:
 		return assess.RiskTexts(p.fileRisks)
 	case p.Outlook == WillFail:
-		return append([]string{assess.InOneLine(p.after)}, assess.RiskTexts(p.fileRisks)...)
+		return append([]string{p.after.InOneLine()}, assess.RiskTexts(p.fileRisks)...)
 	}
 	return assess.RiskTexts(slices.DeleteFunc(slices.Concat(p.Risks, p.fileRisks), p.listsAsCost))
 }
@@ -121,7 +121,7 @@ func (j *Job) Warnings() []string {
 	if j.Plan.after == nil || j.Plan.Refused() || len(j.Plan.Files) == 0 {
 		return nil
 	}
-	return assess.RoutineRiskTexts(j.Plan.after)
+	return j.Plan.after.RoutineRiskTexts()
 }
 
 // recoveryAdvice tells the operator how to bring back a kubelet that the job leaves down. steps may be empty.

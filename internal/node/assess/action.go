@@ -69,8 +69,6 @@ type Action struct {
 	effect func(*node.Snapshot)
 	// undo takes back a temporary action, such as a drain. It is nil if the action is meant to last.
 	undo *Action
-	// isCheck is set if the action runs ckpt verify after the changes.
-	isCheck bool
 	// isCordon is set if the action only keeps new pods off the node.
 	isCordon bool
 	// includesStop is set if the instruction begins with a stop of the kubelet.
@@ -80,13 +78,8 @@ type Action struct {
 	// lead and key are the two parts of Text in an action that removes a key. Actions with the same lead share one
 	// line.
 	lead, key string
-	// fixLine is the ckpt command of RunFix without --pods and --allow-loss. where is the prefix of Text that says
-	// where to run the command, if not here.
-	fixLine, where string
-	// runsOnNode is set if fixLine runs in the node's own file system, and not beside a mount of it.
-	runsOnNode bool
-	// withoutSudo is set if fixLine works on the user's own files.
-	withoutSudo bool
+	// ckpt is the run of ckpt from which Text, Run and Command are made, or nil.
+	ckpt *ckptCommand
 	// cost warns of pods that have to go for good. note is anything else to know before taking the action.
 	cost, note string
 }
@@ -172,6 +165,9 @@ func (a Action) preparesDrain() bool { return a.when == reviving }
 // drain.
 func (a Action) isFix() bool { return a.Kind == RunFix && !a.Instead && !a.preparesDrain() }
 
+// isCheck reports whether the action runs ckpt verify after the changes.
+func (a Action) isCheck() bool { return a.ckpt != nil && a.Kind != RunFix }
+
 // isStart reports whether the action starts or restarts the kubelet. The command that unmasks its service has the same
 // kind, but starts nothing.
 func (a Action) isStart() bool {
@@ -204,7 +200,7 @@ func (a Action) id() actionID { return actionID{a.phase(), a.Text} }
 // and restarts of the kubelet may differ in their text, because that names the release.
 func (a Action) isLike(b Action) bool {
 	areFixes := a.Kind == RunFix && b.Kind == RunFix && a.AllowLoss == b.AllowLoss
-	areChecks := a.isCheck && b.isCheck
+	areChecks := a.isCheck() && b.isCheck()
 	areRestarts := a.Kind == RestartService && b.Kind == RestartService
 	return a.Instead == b.Instead && (areFixes || areChecks || areRestarts || a.id() == b.id())
 }
@@ -303,10 +299,18 @@ func instructionTexts(actions []Action) (texts []string) {
 // inOneLine joins the instructions of some actions.
 func inOneLine(actions []Action) string { return strings.Join(instructionTexts(actions), "; then ") }
 
-// introduced returns the instructions of some actions after a purpose, such as "to accept the impact".
-func introduced(purpose string, actions ...Action) string {
-	if actions[0].where != "" {
-		return purpose + ", run " + inOneLine(actions) // the text begins with where, which has its own colon
+// A note is a remark below the steps of an answer. If it has actions, they follow its text.
+type note struct {
+	text    string
+	actions []Action
+}
+
+func (n note) String() string {
+	if n.actions == nil {
+		return n.text
 	}
-	return purpose + ": " + inOneLine(actions)
+	if c := n.actions[0].ckpt; c != nil && c.whereToStep(c.place) != "" { // those words have their own colon
+		return n.text + ", run " + inOneLine(n.actions)
+	}
+	return n.text + ": " + inOneLine(n.actions)
 }

@@ -2,7 +2,6 @@ package assess
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -41,8 +40,8 @@ func (g startGuard) guarded(actions []Action) (all []Action) {
 		switch {
 		case a.Instead, a.isCordon: // a cordon changes nothing that a check would see
 			all = append(all, a)
-		case a.isCheck:
-			all = append(all, g.finalCheck(sinceStart)...)
+		case a.isCheck():
+			all = append(all, g.finalCheck(sinceStart))
 			sinceStart = append(sinceStart, a)
 		case a.isStart() && sinceStart != nil:
 			all = append(all, g.guardedStart(sinceStart, a)...)
@@ -64,24 +63,21 @@ func (g startGuard) isPodListOutdated(earlier []Action) bool {
 
 // withCurrentPodList makes a ckpt fix ask for the pods again if the user's list is outdated.
 func (g startGuard) withCurrentPodList(a Action, earlier []Action) Action {
-	if a.fixLine == "" || !g.isPodListOutdated(earlier) {
+	if a.Kind != RunFix || !g.isPodListOutdated(earlier) {
 		return a
 	}
-	if a.AllowLoss {
-		return a.withPodList(g.Node).allowingLoss()
-	}
-	return a.withPodList(g.Node)
+	return a.withPodList()
 }
 
 // guardedStart returns start with its condition, and before it a check unless the last of the earlier steps is one.
 func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action) {
 	last := earlier[len(earlier)-1]
 	switch {
-	case last.isCheck, last.Kind == RunFix:
+	case last.isCheck(), last.Kind == RunFix:
 	case start.preparesDrain(): // the installed kubelet starts, without the change that the user asks about
-		steps = []Action{g.check("", false /* freshPodList */)}
+		steps = []Action{g.check("" /* releaseFlag */).step()}
 	default:
-		steps = g.finalCheck(earlier)
+		steps = []Action{g.finalCheck(earlier)}
 	}
 	hasWorkedSince := slices.ContainsFunc(earlier, func(a Action) bool { return a.Kind == Drain })
 	wasDown := start.preparesDrain() || (g.isDown && !hasWorkedSince)
@@ -93,19 +89,14 @@ func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action
 	return append(steps, start)
 }
 
-// finalCheck returns the steps that check the node for the kubelet that the user asks about, after the earlier steps.
-func (g startGuard) finalCheck(earlier []Action) []Action {
-	check := g.check(g.releaseFlag(), g.needsPodList || g.isPodListOutdated(earlier))
+// finalCheck returns the step that checks the node for the kubelet that the user asks about, after the earlier steps.
+func (g startGuard) finalCheck(earlier []Action) Action {
+	check := g.check(g.releaseFlag())
+	check.freshPodList = g.needsPodList || g.isPodListOutdated(earlier)
 	if slices.ContainsFunc(earlier, Action.evicts) {
-		check.Run = fmt.Sprintf("sleep %.0f && %s", g.timeToForgetPods().Seconds(), check.Run)
-		check.Text = check.where + check.Run
+		check.delay = g.timeToForgetPods()
 	}
-	return []Action{check}
-}
-
-// askAgainWithPodList returns the step that checks the node with a list of pods, once the advised changes are made.
-func (cmd commands) askAgainWithPodList() Action {
-	return cmd.check(cmd.releaseFlag(), true /* freshPodList */)
+	return check.step()
 }
 
 // stopUnit returns the step that keeps a failing kubelet from restarting by itself. A start undoes it.
@@ -119,37 +110,18 @@ func (cmd commands) stopUnit() Action {
 		a.Run = "sudo systemctl stop " + termtext.ShellWord(cmd.Node.Service)
 		a.Text = a.Run
 	}
-	if !cmd.isOnNode() && !cmd.Several {
-		a.Text = onNode + a.Text
-	}
+	a.Text = cmd.whereToStep(inNodeShell) + a.Text
 	return a
 }
 
-// check returns the step that runs ckpt verify for the whole node, as its kubelet will really start. It never repeats
-// --set. It repeats the other flags only if they do no more than locate the node.
-func (cmd commands) check(releaseFlag string, freshPodList bool) Action {
-	overridesNode := cmd.Node.Overridden != nil || len(cmd.Node.AskedGates) > 0 || cmd.Node.Only != ""
-	flags, runsHere := cmd.Flags, !cmd.isCopy()
-	switch {
-	case overridesNode:
-		flags, runsHere = "", cmd.isOnNode()
-	case cmd.isCopy():
-		flags = cmd.PortableFlags
+// check returns the run of ckpt verify for the whole node, as its kubelet will really start. It never repeats --set. It
+// repeats the other flags only if they do no more than locate the node.
+func (cmd commands) check(releaseFlag string) ckptCommand {
+	c := ckptCommand{Scenario: cmd.Scenario, place: atFiles, verb: "verify", args: releaseFlag}
+	if cmd.Node.Overridden != nil || len(cmd.Node.AskedGates) > 0 || cmd.Node.Only != "" {
+		c.place, c.ownSettings = inNodeShell, true
 	}
-	a := Action{Kind: Manual, isCheck: true, Run: "sudo ckpt verify" + flags + releaseFlag}
-	switch {
-	case freshPodList:
-		a.Run = WithPodList(a.Run, cmd.Node, !runsHere || cmd.isOnNode())
-	case runsHere:
-		a.Run = cmd.commandHere(a.Run)
-	default:
-		a.Run = cmd.commandOnNode(a.Run)
-	}
-	if !runsHere && !cmd.Several {
-		a.where = onNode
-	}
-	a.Text = a.where + a.Run
-	return a
+	return c
 }
 
 // releaseFlag returns --kubelet with a space before it, if the user names a release that is not known to be installed.
@@ -164,7 +136,7 @@ func (cmd commands) releaseFlag() string {
 // comes before ckpt fix, which otherwise leaves the kubelet stopped.
 func (cmd commands) withOtherSettings(actions []Action) []Action {
 	needsSettings := func(a Action) bool {
-		return !a.Instead && !a.preparesDrain() && (a.isFix() || a.isCheck || a.isStart())
+		return !a.Instead && !a.preparesDrain() && (a.isFix() || a.isCheck() || a.isStart())
 	}
 	i := slices.IndexFunc(actions, needsSettings)
 	if i < 0 || !cmd.Node.HasOtherSettings() {

@@ -24,11 +24,11 @@ func TestCommandsBringThePodList(t *testing.T) {
 	} {
 		s := commands{&Scenario{Options: c.Options, Node: &node.Snapshot{Name: "n1", Layout: node.Layout{Kubeconfig: "/etc/my kubelet.conf"}}}}
 		s.Node.Specs.Listed = true
-		fix := s.fix("", false)
+		fix := s.fix(atFiles, "")
 		if question := s.questionWithPodList(); fix.Text != c.fix || question != c.question {
 			t.Errorf("%s: got\n%s\n%s\nwant\n%s\n%s", name, fix.Text, question, c.fix, c.question)
 		}
-		if got, want := fix.allowingLoss().withPodList(s.Node).Run, asKubelet+"sudo ckpt fix --pods -"; got != want {
+		if got, want := fix.withPodList().Run, asKubelet+"sudo ckpt fix --pods -"; got != want {
 			t.Errorf("%s: with a new list, got %q, want %q", name, got, want)
 		}
 	}
@@ -45,7 +45,7 @@ func TestKubeconfigIsLeftOutWhereItCannotWork(t *testing.T) {
 		if got, want := s.questionWithPodList(), list+"sudo ckpt verify"+flags+" --pods -"; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
-		if got, want := s.fix("", false).withPodList(n).Run, list+"sudo ckpt fix"+flags+" --pods -"; got != want {
+		if got, want := s.fix(atFiles, "").withPodList().Run, list+"sudo ckpt fix"+flags+" --pods -"; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -32,9 +32,6 @@ func (cmd commands) fetchConfigAction() Action {
 	a.note = "kubeadm needs the API server, which may be down if this node is the only control plane. " +
 		"An earlier upgrade may have left a copy of the file below /etc/kubernetes/tmp. " +
 		"The ConfigMap lacks any edits that were made on this node, so run ckpt verify before the kubelet's next start"
-	a.Text = "put the file back, or have kubeadm write it from the cluster's ConfigMap: " + command
-	if !cmd.isOnNode() {
-		a.Text = onNode + a.Text
-	}
+	a.Text = cmd.whereToStep(inNodeShell) + "put the file back, or have kubeadm write it from the cluster's ConfigMap: " + command
 	return a
 }

@@ -56,9 +56,6 @@ type Answer struct {
 	scenario *Scenario
 	found    []problem.Problem // all that the checks found, warnings and consequences included
 	advice   solution          // of a bad outcome
-	// isFailureInDoubt is set if a script may delete the files that stop the kubelet. The outcome is then unknown, but the answer
-	// has the causes and actions of a bad one. The actions are needed if the script leaves the files alone.
-	isFailureInDoubt bool
 }
 
 // AnswerFor returns the outcome, problems, actions and wording for one scenario.
@@ -74,11 +71,15 @@ func AnswerFor(s *Scenario) Answer {
 	switch {
 	case len(decisiveProblems(a.found)) > 0 && ch.evidence().crashGap() == nil:
 		a.advice = solveFor(ch)
-		a.Outcome, a.Stops = Bad, ch.stops()
+		a.Outcome, a.Stops = Bad, a.advice.stops
 		a.Problems, a.Actions, a.Simulated = a.advice.problems, a.advice.actions, a.advice.simulated
 		a.Start = ch.withDoubtOfCrash(a.Start)
 		if warning := a.advice.runningInit; warning != nil && !slices.ContainsFunc(a.found, isAboutRunningInit) {
 			a.found = append(slices.Clip(a.found), *warning)
+		}
+		// The actions are still needed if a script that may delete the refused files leaves them alone.
+		if a.Stops && ch.evidence().mayAllBeDeleted() {
+			a.Outcome, a.Stops, a.Start.Undecided = Unknown, false, a.Gap.Err.Error()
 		}
 	case a.Gap != nil:
 		a.Outcome = Unknown
@@ -88,17 +89,16 @@ func AnswerFor(s *Scenario) Answer {
 	if a.Start.Starts && !a.Stops {
 		a.Basis = an.basis()
 	}
-	a.isFailureInDoubt = a.Stops && ch.evidence().mayAllBeDeleted()
 	a.Wording = an.wordAnswer(&a)
-	if a.isFailureInDoubt { // this must follow wordAnswer, which words causes and actions only for a bad outcome
-		a.Outcome, a.Stops, a.Start.Undecided = Unknown, false, a.Gap.Err.Error()
-	}
 	return a
 }
 
+// hasProblems reports whether the answer has causes and actions. A bad answer always has, and an unknown one may.
+func (a *Answer) hasProblems() bool { return a.Outcome == Bad || len(a.Problems) > 0 }
+
 // isStoppedByOtherProblem reports whether the answer is about a file that harms pods, on a node whose kubelet does not start
 // for another reason.
-func (a *Answer) isStoppedByOtherProblem() bool { return a.advice.nodeStops && !a.Stops }
+func (a *Answer) isStoppedByOtherProblem() bool { return a.advice.nodeStops && !a.advice.stops }
 
 // IsLike reports whether the answers for two releases can be printed as one. They must have the same actions, apart
 // from the release that ckpt fix is given, and otherwise the same wording.
@@ -111,11 +111,14 @@ func (a *Answer) IsLike(b *Answer) bool {
 // that only quote actions. Those texts may name the release, so IsLike must not compare them.
 func (a *Answer) wordingWithoutActions() Wording {
 	w := a.Wording
-	w.Fix, w.Notes = nil, nil
-	for _, note := range a.Notes {
-		if !slices.Contains(a.advice.notesOnActions, note) {
-			w.Notes = append(w.Notes, note)
+	w.Fix = nil
+	for _, n := range a.advice.allNotes() {
+		if n.actions != nil {
+			w.Notes = filter(w.Notes, func(text string) bool { return text != n.String() })
 		}
+	}
+	if len(w.Notes) == 0 {
+		w.Notes = nil
 	}
 	return w
 }

@@ -115,8 +115,8 @@ func (f fitAdviser) onUnrecordedRequests() FitSteps {
 
 // askOnNode returns an instruction to ask about the same pod on the node itself.
 func (f fitAdviser) askOnNode() string {
-	command := "sudo ckpt explain --fits " + termtext.ShellWord(f.podArgument) + f.PortableFlags + f.questionFlags()
-	return onNode + f.commandOnNode(command)
+	verb := "explain --fits " + termtext.ShellWord(f.podArgument)
+	return ckptCommand{Scenario: f.Scenario, place: onNodeItself, verb: verb, args: f.questionFlags()}.String()
 }
 
 // stepsToNameRelease returns the steps if the simulated releases disagree. Either the node's own release is unknown, or

@@ -44,7 +44,7 @@ func (an answerer) kubeadmNote(a *Answer) string {
 
 // noteOnOtherFailure returns a note for the answer about one file, if something other than that file stops the kubelet.
 func (an answerer) noteOnOtherFailure(a *Answer) string {
-	if an.File == "" || a.Outcome == Bad || !an.Start.Checked(an.File) { // in the last two cases, the answer names a failure already
+	if an.File == "" || a.hasProblems() || !an.Start.Checked(an.File) { // in the last two cases, the answer names a failure already
 		return ""
 	}
 	wholeNode := newChecker(an.wholeNode())

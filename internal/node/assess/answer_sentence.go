@@ -33,15 +33,12 @@ func fixedFirstLine(sentence string) FirstLine {
 // firstLine returns the first line of the answer a in all its forms: with one reason, with all reasons, and as it reads
 // once the kubelet has been seen to start.
 func (an answerer) firstLine(a *Answer) FirstLine {
-	if a.isFailureInDoubt {
-		return fixedFirstLine(" may not start" + an.withSettings() + ": " + mainReason(a) + ".")
-	}
 	line := FirstLine{Sentence: an.sentence(a, a.Basis), SentenceAfterStart: an.sentence(a, ByRunningKubelet)}
-	switch a.Outcome {
-	case Bad:
+	switch {
+	case a.Outcome == Bad:
 		line.Reason = mainReason(a)
 		line.SentenceWithReasons = an.badSentence(a, a.Basis, joinHeadlines(mainReasons(a)))
-	case Unknown:
+	case a.Outcome == Unknown && !a.hasProblems():
 		line.SentenceWithReasons = strings.TrimSuffix(line.Sentence, ".") + ": " + a.Gap.Err.Error() + "."
 	default:
 		line.SentenceWithReasons = line.Sentence
@@ -55,8 +52,10 @@ func (an answerer) sentence(a *Answer, basis Basis) string {
 	switch {
 	case a.Outcome == Good:
 		return an.goodSentence(basis)
-	case a.Outcome == Unknown:
+	case !a.hasProblems():
 		return an.unknownSentence(a.Gap, basis)
+	case a.Outcome == Unknown:
+		return " may not start" + an.withSettings() + ": " + mainReason(a) + "."
 	}
 	return an.badSentence(a, basis, mainReason(a))
 }
@@ -210,7 +209,7 @@ func (an answerer) withSettings() string {
 func mainReasons(a *Answer) (reasons []Problem) {
 	seen := map[string]bool{}
 	for _, p := range mergeGateProblems(a.Problems) {
-		matchesOutcome := p.Stops == a.Stops
+		matchesOutcome := p.Stops == a.advice.stops
 		if matchesOutcome && p.headline != "" && !seen[p.headline] {
 			seen[p.headline] = true
 			reasons = append(reasons, p)

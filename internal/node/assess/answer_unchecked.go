@@ -36,10 +36,7 @@ func (an answerer) qualifyByOutage(a *Answer) {
 	if a.hasFound(finding.ResizeCrash) { // a state file may well be the reason
 		return
 	}
-	readLog := "sudo journalctl -n 50 -u " + termtext.ShellWord(strings.TrimSuffix(n.Service, ".service"))
-	if an.isCopy() {
-		readLog = onNode + readLog
-	}
+	readLog := an.where(atFiles) + "sudo journalctl -n 50 -u " + termtext.ShellWord(strings.TrimSuffix(n.Service, ".service"))
 	switch n.Kubelet.Outage {
 	case node.Absent: // someone may have stopped it on purpose
 		a.Notes = append(a.Notes, "the kubelet is not running, and its state files are not the reason; to see why: "+readLog)

@@ -40,10 +40,10 @@ type answerer struct{ checker }
 // wordAnswer returns the English text of an answer: its first line, causes, instructions and notes.
 func (an answerer) wordAnswer(a *Answer) Wording {
 	var w Wording
-	switch a.Outcome {
-	case Bad:
-		w = wordBad(a)
-	case Unknown:
+	switch {
+	case a.hasProblems():
+		w = wordProblems(a)
+	case a.Outcome == Unknown:
 		w = an.wordUnknown(a.Gap)
 	default:
 		w.Notes = append(an.notesOnPlannedChange(), an.notesOnEditedConfig()...)
@@ -51,7 +51,7 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 	w.FirstLine = an.firstLine(a)
 	w.Notes = addOnce(w.Notes, an.noteOnOtherFailure(a))
 	w.Notes = addOnce(w.Notes, an.restartNotes()...)
-	if a.Outcome != Bad { // a bad answer gets this note from its solution
+	if !a.hasProblems() { // otherwise the solution has this note
 		w.Notes = addOnce(w.Notes, an.evict.pinningNote())
 	}
 	w.Notes = addOnce(w.Notes, an.kubeadmNote(a))
@@ -81,8 +81,8 @@ func (an answerer) uncheckedContainerNotes(a *Answer) (notes []string) {
 	return notes
 }
 
-// wordBad returns the text of a bad answer apart from its first line: the causes, costs, instructions and notes.
-func wordBad(a *Answer) Wording {
+// wordProblems returns the text of an answer with problems, apart from its first line: the causes, costs, instructions and notes.
+func wordProblems(a *Answer) Wording {
 	w := Wording{Fix: instructionTexts(a.Actions), Costs: a.advice.costs}
 	problems := mergeGateProblems(a.Problems)
 	w.Clauses = distinctHeadlines(problems)
@@ -90,23 +90,25 @@ func wordBad(a *Answer) Wording {
 	for _, p := range problems {
 		if a.isStoppedByOtherProblem() { // the first line names none of the file's problems
 			w.Causes = addOnce(w.Causes, asRowOfItsOwn(p, true /* kubeletStops */))
-			w.Notes = addOnce(w.Notes, p.note)
+			w.Notes = addOnce(w.Notes, p.note.String())
 			continue
 		}
 		if p.causeIsGeneral && len(problems) > 1 { // a general explanation is printed only for a node's sole problem
 			p.cause = ""
 		}
-		w.addCauseOf(p, a.Stops, firstLineIsSummary)
+		w.addCauseOf(p, a.advice.stops, firstLineIsSummary)
 		w.Causes = addOnce(w.Causes, p.details...)
-		w.Notes = addOnce(w.Notes, p.note)
+		w.Notes = addOnce(w.Notes, p.note.String())
 	}
 	for _, p := range mergeGateProblems(a.advice.separate) {
 		if row := asRowOfItsOwn(p, a.advice.nodeStops); row != "" {
 			w.Causes = addOnce(w.Causes, separateProblem+row)
 		}
-		w.Notes = addOnce(w.Notes, p.note)
+		w.Notes = addOnce(w.Notes, p.note.String())
 	}
-	w.Notes = addOnce(w.Notes, a.advice.notes...)
+	for _, n := range a.advice.notes {
+		w.Notes = addOnce(w.Notes, n.String())
+	}
 	w.Notes = addOnce(w.Notes, noteOnRestartByFix(a.Actions))
 	if slices.ContainsFunc(a.Actions, func(action Action) bool { return action.AllowLoss }) {
 		w.Notes = addOnce(w.Notes, a.NoteBeforeLoss())
@@ -114,7 +116,7 @@ func wordBad(a *Answer) Wording {
 	// Once the impact says which pods are in doubt after the fix, a second set of figures would only confuse.
 	isSuperseded := a.Gap != nil && isDoubtAboutPods(a.Gap) && a.advice.doubtAfterFix != nil && isDoubtAboutPods(a.advice.doubtAfterFix)
 	switch {
-	case a.isFailureInDoubt:
+	case a.Outcome == Unknown: // the gap is the reason why the problems may not matter
 		w.Causes = append(w.Causes, a.Gap.Err.Error())
 		if n := a.scenario.Node; n.Running.HasRunningPods() || hasAssignments(n) {
 			w.Notes = append(w.Notes, a.Gap.Next)

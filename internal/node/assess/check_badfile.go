@@ -23,7 +23,7 @@ type badFileCheck struct{ baseCheck }
 func (ch badFileCheck) describe(p problem.Problem) Problem {
 	headline, cause := ch.describeFault(p)
 	if p.Code != finding.DevicesIgnored.Code {
-		return Problem{headline: headline, cause: cause, note: ch.noteOnKnownClaims(p)}
+		return Problem{headline: headline, cause: cause, note: note{text: ch.noteOnKnownClaims(p)}}
 	}
 	harm := "may give devices that are in use to other pods"
 	switch in := ch.startInput(); {

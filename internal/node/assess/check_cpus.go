@@ -66,7 +66,7 @@ func (ch changedCPUsCheck) describeGoneCPUs(p problem.Problem) Problem {
 			held = held.Union(cpulist.Set(h.CPUs))
 		}
 		d.headline += ", and " + podsPhrase(ch.Node, p.Pods) + words.Plural(len(p.Pods), " uses ", " use ") + cpusPhrase(held.List())
-		d.note = "if the machine gets these CPUs back, every pod keeps its CPUs"
+		d.note.text = "if the machine gets these CPUs back, every pod keeps its CPUs"
 	}
 	return d
 }
@@ -114,5 +114,5 @@ func (ch changedCPUsCheck) refusesOwnFile(p problem.Problem) bool {
 func describeOpenShiftRefusal(p problem.Problem) Problem {
 	return Problem{headline: "with strict-cpu-reservation, OpenShift's kubelet refuses its own " + p.File,
 		cause: "this kubelet leaves the reserved " + cpusPhrase(p.CPUs) + " out of the file, and then refuses the file as incomplete",
-		note:  "with this option, the kubelet starts only if the file does not exist, as after a boot"}
+		note:  note{text: "with this option, the kubelet starts only if the file does not exist, as after a boot"}}
 }

@@ -118,7 +118,7 @@ func describeChangedMemoryTotals(p problem.Problem) Problem {
 		d.cause = "a reboot can change the amount of memory slightly, and the kubelet accepts no difference"
 		d.causeIsGeneral = true
 	case fewerHugepages && len(p.Pods) > 0:
-		d.note = "if the node gets these hugepages back, every pod keeps its memory"
+		d.note.text = "if the node gets these hugepages back, every pod keeps its memory"
 	}
 	return d
 }

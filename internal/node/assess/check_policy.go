@@ -71,7 +71,8 @@ func (ch policyTurnedOffCheck) candidates(p problem.Problem) []candidate {
 	_, isDamaged := ch.Node.Files[p.File]
 	turnOn := changing(ch.edit.set(p.Field, p.Was))
 	if isDamaged {
-		turnOn.note = introduced("to keep the policy off and accept that the kubelet no longer pins these pods", ch.fixAction(p).allowingLoss())
+		const keepOff = "to keep the policy off and accept that the kubelet no longer pins these pods"
+		turnOn.note = note{keepOff, []Action{ch.fixAction(p).allowingLoss()}}.String()
 	} else {
 		turnOn.note = ch.howToKeepPolicy(p)
 	}

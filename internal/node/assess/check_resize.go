@@ -64,11 +64,7 @@ func (ch checker) stepAgainstResizeCrash() string {
 		return "before this kubelet starts, decide whether to reboot the node; that avoids the crash, but ends all running containers"
 	}
 	// The files have the same format, and 1.37 fills in missing records in this way.
-	command := "sudo cp " + ch.command.statePath(startup.AllocatedPods) + " " + ch.command.statePath(startup.ActuatedPods)
-	if ch.isCopy() {
-		return onNode + command
-	}
-	return command
+	return ch.where(atFiles) + "sudo cp " + ch.command.statePath(startup.AllocatedPods) + " " + ch.command.statePath(startup.ActuatedPods)
 }
 
 // mayRunUnlistedPod reports whether a pod with requests may be running although actuated_pods_state does not list it.

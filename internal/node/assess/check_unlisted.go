@@ -34,7 +34,7 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 	isMissingNow := p.Code == finding.FileMissing.Code && !isDirectory
 	canPromiseRewrite := ch.Node.Kubelet.Running && p.File != startup.DRAManagerState
 	if isMissingNow && canPromiseRewrite {
-		d.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + assignments + " starts"
+		d.note.text = "nothing is lost yet: the running kubelet writes the file again when a pod with " + assignments + " starts"
 	}
 	whatPodsHave := podsHave(ch.Node, p.Pods, assignments)
 	switch {
@@ -42,7 +42,7 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 		d.cause = ch.causeOfLostDevices(p)
 	case p.Code == finding.EntryMissing.Code:
 		d.cause = whatPodsHave + " that " + p.File + " does not list"
-		d.note = ch.noteOnRejections(p)
+		d.note.text = ch.noteOnRejections(p)
 	case isDirectory:
 		d.cause = whatPodsHave + " that a new " + p.File + " would not list"
 	case ch.canRebuild(p): // ckpt fix can supply the entries, so the pods need not be named
@@ -189,15 +189,11 @@ func putBackText(files string) string {
 	return "put " + files + " back, if there is a copy that was made after the newest pod on the node started"
 }
 
-// restoreAction returns the command that copies the named backup over a state file. If ckpt reads a copy of a single
-// node, the instruction says that the command is to be run on the node.
+// restoreAction returns the command that copies the named backup over a state file.
 func (ch unlistedPodsCheck) restoreAction(backup, file string) Action {
 	command := "sudo cp -p " + ch.command.statePath(backup) + " " + ch.command.statePath(file)
 	a := commandAction(RestoreFile, command, func(n *node.Snapshot) { n.Files[file] = n.Backups[backup] })
-	a.File = file
-	if ch.Copied && !ch.Several {
-		a.Text = onNode + a.Text
-	}
+	a.File, a.Text = file, ch.whereToStep(atFiles)+command
 	return a
 }
 

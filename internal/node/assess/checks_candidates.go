@@ -234,9 +234,10 @@ func (ch checker) respectingQuestion(p problem.Problem, all []candidate) []candi
 // fixAction returns the ckpt fix command that solves a problem. If the fix needs evidence that only the live node has,
 // and ckpt does not read the live node now, the command is to be run on the node.
 func (ch checker) fixAction(p problem.Problem) Action {
-	flag := ch.releaseFlagForFix(p)
-	needsNode := ch.blockingGap() != nil && !ch.Node.Live && !ch.onlyRestores(p)
-	return ch.command.fix(flag, needsNode)
+	if needsNode := ch.blockingGap() != nil && !ch.Node.Live && !ch.onlyRestores(p); needsNode {
+		return ch.command.fix(onNodeItself, ch.releaseFlagForFix(p))
+	}
+	return ch.command.fix(atFiles, ch.releaseFlagForFix(p))
 }
 
 // releaseFlagForFix returns the --kubelet flag that ckpt fix needs in order to solve a problem, with a space before it.

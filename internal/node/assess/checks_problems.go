@@ -28,7 +28,7 @@ type Problem struct {
 	// gates are the problems of the feature gates that the headline is about.
 	gates []problem.Problem
 	// note is printed among the answer's notes. It can be an alternative to the problem's actions, for example.
-	note string
+	note note
 	// omitsPods is set if the words do not name the affected pods, because ckpt fix can prevent the loss.
 	omitsPods bool
 }

@@ -64,12 +64,12 @@ func (o *occurrence) actionsAndNote() (actions []Action, note string) {
 	actions = newest.Actions
 	for _, p := range newest.Problems {
 		isSameProblem := p.Code == o.Code && p.File == o.File && p.DistinguishingPath() == o.DistinguishingPath()
-		hasOwnAdvice := len(p.Actions) > 0 || p.note != ""
+		hasOwnAdvice := len(p.Actions) > 0 || p.note.text != ""
 		if isSameProblem && hasOwnAdvice {
 			// Several problems of one answer can match. The last one's actions count, and the last note that is not empty.
 			actions = p.Actions
-			if p.note != "" {
-				note = p.note
+			if p.note.text != "" {
+				note = p.note.String()
 			}
 		}
 	}

@@ -30,7 +30,7 @@ func IsForOtherRelease(snap *node.Snapshot) bool {
 
 // InOneLine returns the answer and its causes as a clause, such as "the kubelet will not start: …". It leaves out the
 // problems that would show only after a repair.
-func InOneLine(r *Result) string {
+func (r *Result) InOneLine() string {
 	if r.Outcome != Bad {
 		return "the kubelet" + strings.TrimSuffix(r.Main.SentenceWithReasons, ".")
 	}
@@ -50,7 +50,7 @@ func InOneLine(r *Result) string {
 }
 
 // VerifyCommand returns the command that asks about the whole node of r, which may be nil.
-func VerifyCommand(r *Result) string {
+func (r *Result) VerifyCommand() string {
 	if r == nil {
 		return "sudo ckpt verify"
 	}
@@ -58,7 +58,7 @@ func VerifyCommand(r *Result) string {
 }
 
 // OutcomeOfFiles returns the worst outcome of the named state files on the node of r.
-func OutcomeOfFiles(r *Result, files []string) (Outcome, error) {
+func (r *Result) OutcomeOfFiles(files []string) (Outcome, error) {
 	worst := Good
 	if r.Outcome == Good { // it may be so only because the user has accepted a loss
 		return worst, nil

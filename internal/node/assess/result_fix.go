@@ -73,7 +73,7 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 }
 
 // needsRepair reports whether the answer is bad, or would be if a start script left the state files alone.
-func (r *Result) needsRepair() bool { return r.Outcome == Bad || len(r.Main.Problems) > 0 }
+func (r *Result) needsRepair() bool { return r.Outcome == Bad || r.Main.hasProblems() }
 
 // fullPlan returns the changes for the assessed node, including the optional ones. See [PlanFix] for when they only
 // undo damage.
@@ -212,7 +212,7 @@ func (f *Fix) Undecided() error {
 		return nil
 	}
 	subject := strings.TrimSpace("kubelet " + f.Before.Snapshot.Kubelet.Minor()) // the release may be unknown
-	next := cmp.Or(f.Before.Main.Next, VerifyCommand(f.Before))
+	next := cmp.Or(f.Before.Main.Next, f.Before.VerifyCommand())
 	return fmt.Errorf("%s cannot be judged: %w\nnext: %s", subject, f.Before.Main.Gap.Err, next)
 }
 
@@ -224,7 +224,7 @@ func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainChecker().c
 //
 // It returns "" if the advice is already ckpt fix --allow-loss, if the fix does not let the kubelet start, or if it
 // costs pods nothing.
-func LossyAlternative(f *Fix) (command string, costs []string) {
+func (f *Fix) LossyAlternative() (command string, costs []string) {
 	advice := f.Before.Main
 	acceptsLoss := slices.ContainsFunc(advice.Actions, func(a Action) bool { return a.AllowLoss })
 	if !advice.Stops || !f.Plan.After.Starts || acceptsLoss {
@@ -241,25 +241,23 @@ func LossyAlternative(f *Fix) (command string, costs []string) {
 		return "", nil
 	}
 	ch := f.Before.mainChecker()
-	if ch.canFixNamedDir() {
-		ch = newChecker(ch.inNamedDir(ch.Dir.Path))
-	}
 	var noParticularProblem problem.Problem
-	return ch.fixAction(noParticularProblem).allowingLoss().Text, costs
-}
-
-// NotesOnRefusal returns the [LossyAlternative] as notes, or nil if there is none. It stays for existing callers.
-func (f *Fix) NotesOnRefusal() []string {
-	command, costs := LossyAlternative(f)
-	if command == "" {
-		return nil
+	fix := ch.fixAction(noParticularProblem).allowingLoss()
+	if ch.canFixNamedDir() && fix.ckpt.place == atFiles {
+		fix = fix.inNamedDir(ch.Dir.Path)
 	}
-	return append(costs, "to repair only the files, and accept this impact: "+command)
+	return fix.Text, costs
 }
 
-// OfflineCPUNotes returns notes on what pods lose if only ckpt fix is run. It is the earlier name of
-// [Fix.NotesOnRefusal], and stays for existing callers.
-func (f *Fix) OfflineCPUNotes() []string { return f.NotesOnRefusal() }
+// FixWithPodList returns the ckpt fix command for the node of r, into which kubectl pipes the pods. It is "" unless that list
+// may settle the answer.
+func (r *Result) FixWithPodList() string {
+	if r == nil || r.Main.WithSpecs == "" {
+		return ""
+	}
+	cmd := r.mainChecker().command
+	return cmd.fix(here, cmd.releaseFlag()).withPodList().Run
+}
 
 // WithPodNames replaces the UIDs of known pods in a text with their names. A UID that follows a double quote stays,
 // because the text then quotes a state file.
@@ -287,4 +285,4 @@ func (f *Fix) Readmission() (losses, prevention []string) {
 }
 
 // MayCrash reports whether the kubelet may crash soon after its start, because of pods that are running.
-func MayCrash(r *Result) bool { return slices.ContainsFunc(r.Main.found, isPossibleCrash) }
+func (r *Result) MayCrash() bool { return slices.ContainsFunc(r.Main.found, isPossibleCrash) }

@@ -16,9 +16,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// FaultOfEdit says why the kubelet does not start with a resealed file. ofFile is the result of [AtNextStart] for that file.
-func FaultOfEdit(ofFile *Result) string {
-	for _, p := range decisiveProblems(ofFile.Main.found) {
+// FaultOfEdit says why the kubelet does not start with a resealed file. r is the result of [AtNextStart] for that file.
+func (r *Result) FaultOfEdit() string {
+	for _, p := range decisiveProblems(r.Main.found) {
 		// The usual words for these causes blame the machine or the kubelet.
 		lacksCPUs := p.Cause == problem.CPUsLost || p.Cause == problem.CPUsNew || p.Cause == problem.HalfWritten
 		if lacksCPUs && len(p.CPUs) > 0 {
@@ -26,7 +26,7 @@ func FaultOfEdit(ofFile *Result) string {
 			return "the kubelet will not start, because neither a pod nor the shared pool has " + cpus + "; add " + cpus + " to defaultCpuSet"
 		}
 	}
-	return "with the edit, " + InOneLine(ofFile)
+	return "with the edit, " + r.InOneLine()
 }
 
 // RisksOfEdit returns what running pods may lose by a resealed file, the worst risk first. ofFile and ofNode are the results
@@ -34,8 +34,8 @@ func FaultOfEdit(ofFile *Result) string {
 func RisksOfEdit(ofFile, ofNode *Result) []Risk {
 	file, snap := ofFile.Options.File, ofFile.Snapshot
 	// If another fault stops the kubelet, admission is checked when that fault is repaired.
-	risks := filter(Risks(ofNode), func(r Risk) bool { return r.Kind == AtAdmission })
-	risks = append(risks, Risks(ofFile)...)
+	risks := filter(ofNode.Risks(), func(r Risk) bool { return r.Kind == AtAdmission })
+	risks = append(risks, ofFile.Risks()...)
 	for _, m := range ofFile.Mismatches {
 		mismatch := Risk{Kind: LostAssignments, File: file, Pods: []string{m.Pod}, Text: ofFile.WithPodNames(m.Finding.Message)}
 		if !mismatch.isCoveredBy(risks) {
@@ -64,9 +64,9 @@ func AdviceToKeepEdit(snap *node.Snapshot, o Options) string {
 // noteReseal mentions ckpt fix --reseal for the files with which it works. The normal repair would discard a deliberate edit,
 // and so would a kubelet that reads the file's other half.
 func (r *Result) noteReseal() {
-	command, root := r.mainChecker().command, ""
+	command, at, root := r.mainChecker().command, atFiles, ""
 	if command.canFixNamedDir() { // the edit was made in that directory
-		command, root = commands{command.inNamedDir()}, command.Dir.Path
+		at, root = inNamedDir, command.Dir.Path
 	}
 	var paths string
 	var isRisky bool
@@ -86,8 +86,7 @@ func (r *Result) noteReseal() {
 	if len(r.Snapshot.Releases) == 1 { // ckpt fix takes only one release
 		args += " --kubelet " + command.versionAsked(r.Snapshot.Releases[0])
 	}
-	reseal := command.fix(args, false /* needsNode */)
-	r.KeepEdit = reseal.where + intro + reseal.Run
+	r.KeepEdit = command.whereToStep(at) + intro + command.fix(at, args).Run
 }
 
 // tryReseal reports whether ckpt fix --reseal keeps an edit of the file f that would otherwise be lost, and at which risks.

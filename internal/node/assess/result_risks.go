@@ -33,7 +33,7 @@ const (
 
 // Risks returns what running pods may lose if the kubelet of r starts, the worst risk first. There are none if the kubelet
 // fails to start, because it then leaves the pods alone.
-func Risks(r *Result) (all []Risk) {
+func (r *Result) Risks() (all []Risk) {
 	ch := r.mainChecker()
 	if r.Main.Stops || ch.Node.Running.Idle() {
 		return nil
@@ -67,7 +67,7 @@ func Risks(r *Result) (all []Risk) {
 }
 
 // RoutineRiskTexts returns the warnings about pods that have no running app container, and that any restart may reject.
-func RoutineRiskTexts(r *Result) (texts []string) {
+func (r *Result) RoutineRiskTexts() (texts []string) {
 	for _, p := range (routineRiskCheck{baseCheck{r.mainChecker()}}).find() {
 		texts = append(texts, p.Finding.Message)
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // Options say what exactly is asked about a node, and how suggested commands have to be written to reach it.
@@ -41,8 +40,6 @@ type Options struct {
 	// endsFix is set for the answer with which ckpt fix ends. The user has just decided about its losses, and the kubelet
 	// may already have started, so that answer offers no way to avoid them.
 	endsFix bool
-	// withoutSudo is set if ckpt fix needs no more rights than the current command has.
-	withoutSudo bool
 }
 
 // NamedDir says how to run ckpt fix on a node's directory that the user has given as a PATH.
@@ -52,21 +49,6 @@ type NamedDir struct {
 	// Flags are like Options.Flags, but without --root.
 	Flags string
 	Sudo  bool
-}
-
-// inNamedDir returns the scenario with commands that work on the directory that the user has named, and not on the node that
-// it was copied from. The commands get the given PATH arguments.
-//
-// The caller must have checked canFixNamedDir.
-func (s *Scenario) inNamedDir(paths ...string) *Scenario {
-	here := *s
-	here.Copied, here.withoutSudo = false, !s.Dir.Sudo
-	here.Flags = s.Dir.Flags
-	for _, path := range paths {
-		here.Flags += " " + termtext.ShellPath(path)
-	}
-	here.cache = scenarioCache{startProblems: s.cache.startProblems, pods: s.cache.pods}
-	return &here
 }
 
 // canFixNamedDir reports whether the user has named a directory that is neither a running system nor a report about one.

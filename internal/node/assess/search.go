@@ -27,8 +27,8 @@ type search struct {
 	known map[*Scenario][]obstacle
 	// accessForDrain is findAccessForDrain, which runs only once a candidate needs a kubelet.
 	accessForDrain func() ([]Action, bool)
-	// tried is the number of plans that were simulated. effort is the sum of their effortOf, which maxPlans limits.
-	tried, effort int
+	// effort is the sum of effortOf for the plans that were simulated. maxPlans limits it.
+	effort int
 	// onlyFree limits the search to plans whose price is zero, so that they have no drawback at all.
 	onlyFree bool
 	// leavesCPUsOffline leaves out the plans that bring CPUs online.
@@ -116,7 +116,6 @@ func (x *search) cheapest(p plan, best *trial) *trial {
 	if x.isExhausted() || !mayBeatBest || !isAffordable {
 		return best
 	}
-	x.tried++
 	x.effort += x.effortOf(p)
 	t := x.simulate(p)
 	switch {

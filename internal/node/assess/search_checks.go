@@ -9,7 +9,7 @@ func (out *solution) addChecks(t *trial) {
 		commands:     unchanged.command,
 		isDown:       !unchanged.Node.Kubelet.Running && (!unchanged.Planned || out.stop != nil),
 		acceptsLoss:  slices.ContainsFunc(t.steps, func(st step) bool { return st.letsLossHappen || st.deletesNeededFile() }),
-		needsPodList: slices.ContainsFunc(out.actions, func(a Action) bool { return a.isCheck }),
+		needsPodList: slices.ContainsFunc(out.actions, Action.isCheck),
 	}
 	out.actions = guard.guarded(t.withFixAfterEviction(out.actions, guard.needsPodList))
 	for i := range out.problems {
@@ -29,8 +29,8 @@ func (t *trial) withFixAfterEviction(actions []Action, needsPodList bool) []Acti
 	}
 	fix := t.fixed.fixAction(*leftOver)
 	if needsPodList {
-		fix = fix.withPodList(t.fixed.Node)
+		fix = fix.withPodList()
 	}
-	withoutCheck := slices.DeleteFunc(slices.Clone(actions), func(a Action) bool { return a.isCheck })
+	withoutCheck := slices.DeleteFunc(slices.Clone(actions), Action.isCheck)
 	return inOrder(append(withoutCheck, fix))
 }

@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -23,17 +22,19 @@ func (out *solution) adviseFix(t *trial) []Action {
 		fix = fix.allowingLoss()
 	}
 	fix.Pods = t.prepared.evict.podsOf(distinctPods(losers))
-	switch {
-	case !fix.AllowLoss || !t.isPodListWorthAsking():
-	case t.prepared.mayLackAPIServer():
-		withList := fix.withPodList(t.prepared.Node)
-		note := introduced("if the cluster has another API server, the list of pods may avoid this impact; to try that first", withList)
-		out.notes = append(out.notes, note)
-		out.notesOnActions = append(out.notesOnActions, note)
-	default:
-		return out.suggestPodListFirst(fix, t.prepared.Node)
+	if !fix.AllowLoss || !t.isPodListWorthAsking() {
+		return []Action{fix}
 	}
-	return []Action{fix}
+	withList := *fix.ckpt
+	withList.freshPodList, withList.allowLoss = true, false
+	if t.prepared.mayLackAPIServer() {
+		const tryFirst = "if the cluster has another API server, the list of pods may avoid this impact; to try that first"
+		out.notes = append(out.notes, note{tryFirst, []Action{withList.step()}})
+		return []Action{fix}
+	}
+	out.notes = append(out.notes, note{"the list of pods may avoid this impact; to accept the impact instead", []Action{fix}})
+	out.simulated = false // the impact is known only once ckpt fix has the list
+	return append([]Action{withList.step()}, asAlternatives(fix)...)
 }
 
 // addImpactOfFix adds to the solution's costs how the ckpt fix of the plan t may harm pods. losers are the pods that lose an
@@ -97,19 +98,6 @@ func (t *trial) fixRisksRunningPods() bool {
 	return after.evidence().startEndangersPods()
 }
 
-// suggestPodListFirst returns two actions in place of lossyFix, a ckpt fix --allow-loss whose loss a list of pods may
-// avoid. The first is ckpt fix with that list and without --allow-loss. The second is lossyFix, as an alternative. It
-// also adds a note that quotes lossyFix.
-func (out *solution) suggestPodListFirst(lossyFix Action, n *node.Snapshot) []Action {
-	note := "the list of pods may avoid this impact; " + introduced("to accept the impact instead", lossyFix)
-	out.notes = append(out.notes, note)
-	out.notesOnActions = append(out.notesOnActions, note)
-	out.simulated = false // the impact is known only once ckpt fix has the list
-	withList := lossyFix.withPodList(n)
-	withList.Pods = nil // these are the pods that an action may harm, and without --allow-loss there are none
-	return append([]Action{withList}, asAlternatives(lossyFix)...)
-}
-
 // lossyChanges returns the changes of the trial's ckpt fix that take something from pods. It returns nil if no fix was
 // simulated, or if missing evidence blocks it.
 func (t *trial) lossyChanges() []remedy.Change {
@@ -151,11 +139,11 @@ func isLossInFirstLine(st step, d *Problem) bool {
 func (out *solution) addCostsOfActions() {
 	for _, a := range out.actions {
 		if a.Instead {
-			out.notes = addOnce(out.notes, a.cost)
+			out.addNote(a.cost)
 		} else {
 			out.costs = addOnce(out.costs, a.cost)
 		}
-		out.notes = addOnce(out.notes, a.note)
+		out.addNote(a.note)
 	}
 }
 

@@ -12,10 +12,9 @@ func solveFor(ch checker) solution {
 	whole := ch.wholeNode()
 	out := newSearch(whole).solve()
 	if path := pathToFix(ch, newChecker(whole), out); path != "" {
-		if here := newSearch(whole.inNamedDir(path)).solve(); here.isOnlyFix() {
-			out = here
-		}
+		out.moveFixTo(path)
 	}
+	out.stops = ch.stops()
 	if ch.File == "" {
 		return out
 	}
@@ -55,6 +54,24 @@ func pathToFix(asked, whole checker, out solution) string {
 		return whole.Dir.File
 	}
 	return whole.Dir.Path
+}
+
+// moveFixTo makes each ckpt fix of the solution work on path.
+func (out *solution) moveFixTo(path string) {
+	lists := [][]Action{out.actions}
+	for _, p := range out.problems {
+		lists = append(lists, p.Actions)
+	}
+	for _, n := range out.allNotes() {
+		lists = append(lists, n.actions)
+	}
+	for _, actions := range lists {
+		for i, a := range actions {
+			if a.Kind == RunFix {
+				actions[i] = a.inNamedDir(path)
+			}
+		}
+	}
 }
 
 // isOnlyFix reports whether ckpt fix is the only step, apart from alternatives.

@@ -2,7 +2,6 @@ package assess
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -20,11 +19,11 @@ type solution struct {
 	// any problem of that node stops the kubelet.
 	separate  []Problem
 	nodeStops bool
+	// stops is set if one of the problems that are asked about stops the kubelet.
+	stops bool
 	// costs say what the actions take from running pods.
-	costs, notes []string
-	// notesOnActions are those notes of the solution and of its problems that only quote actions. An answer that is worded
-	// without its instructions leaves these notes out too.
-	notesOnActions []string
+	costs []string
+	notes []note
 	// doubtAfterFix is what stays unknown after ckpt fix, if the costs name it.
 	doubtAfterFix *gap.Gap
 	// runningInit is the warning about init containers that the start after the actions may end, or nil.
@@ -64,8 +63,19 @@ func (out *solution) addRunningInit(t *trial) {
 	out.runningInit = findFirst(t.fixed.problems(), isAboutRunningInit)
 	needsConsent := func(a Action) bool { return a.isFix() && !a.AllowLoss }
 	if n := t.fixed.Node; out.runningInit != nil && n.Kubelet.Running && slices.ContainsFunc(out.actions, needsConsent) {
-		out.notes = append(out.notes, "before you run ckpt fix, "+waitForAppContainers(n, out.runningInit.Pods))
+		out.addNote("before you run ckpt fix, " + waitForAppContainers(n, out.runningInit.Pods))
 	}
+}
+
+func (out *solution) addNote(text string) { out.notes = append(out.notes, note{text: text}) }
+
+// allNotes returns the notes of the solution and of its problems.
+func (out *solution) allNotes() []note {
+	all := slices.Clone(out.notes)
+	for _, p := range slices.Concat(out.problems, out.separate) {
+		all = append(all, p.note)
+	}
+	return all
 }
 
 // isPreemptedByEviction reports whether a step accepts a risk to pods that another step of the plan takes off the node.
@@ -89,9 +99,7 @@ func (out *solution) addDetailsOfSteps(best *trial) {
 		out.addCosts(st, described)
 		out.addAlternatives(best, i, described)
 		if st.unsolved {
-			tried := best.search.whatWasTried(st)
-			out.notes = addOnce(out.notes, tried)
-			out.notesOnActions = append(out.notesOnActions, tried)
+			out.notes = append(out.notes, best.search.whatWasTried(st))
 		}
 	}
 }
@@ -101,7 +109,7 @@ func (out *solution) addNoteOnAvoidingDrain(t *trial) {
 	unchangedNode := t.search.node
 	evictsPods := t.price().evictions > 0
 	if evictsPods && unchangedNode.fixPlan() != nil && unchangedNode.evidence().specsMayAvoidLoss(unchangedNode.Plan.Changes) {
-		out.notes = append(out.notes, "with the list of pods, a drain may not be needed: "+unchangedNode.command.questionWithPodList())
+		out.addNote("with the list of pods, a drain may not be needed: " + unchangedNode.command.questionWithPodList())
 	}
 }
 
@@ -116,14 +124,15 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 	out.actions = slices.Concat(asUsersChanges(unchangedNode.edit.settingActions(withoutFix)), withoutFix, fix)
 	// ckpt fix checks the node again by itself. Without it, a separate step has to do that with the list of pods.
 	if fix == nil && len(withoutFix) > 0 && t.isPodListWorthAsking() && !unchangedNode.mayLackAPIServer() {
-		out.actions = append(out.actions, unchangedNode.command.askAgainWithPodList())
+		cmd := unchangedNode.command
+		out.actions = append(out.actions, cmd.check(cmd.releaseFlag()).step().withPodList())
 	}
 	if t.needsStopFirst(unchangedNode.command.withOtherSettings(out.actions)) {
 		out.stop = []Action{unchangedNode.command.stopUnit()}
 		out.actions = slices.Concat(out.stop, out.actions)
 	}
 	if t.isVerifiable() {
-		out.notes = addOnce(out.notes, t.fixed.evict.pinningNote())
+		out.addNote(t.fixed.evict.pinningNote())
 	}
 	out.actions = unchangedNode.evict.withoutNeedlessRestart(out.actions)
 	closing = unchangedNode.evict.closingActions(out.actions)
@@ -178,8 +187,7 @@ func (out *solution) offer(d *Problem, introduction string, actions []Action) {
 	if len(actions) == 0 {
 		return
 	}
-	d.note = introduced(introduction, actions...)
-	out.notesOnActions = append(out.notesOnActions, d.note)
+	d.note = note{introduction, actions}
 	out.actions = append(out.actions, asAlternatives(actions...)...)
 }
 
@@ -211,11 +219,11 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 		}
 	}
 	ownSteps := filter(t.steps, func(st step) bool { return idOf(st.Problem) == idOf(o.Problem) })
-	notes := addOnce(nil, d.note)
+	notes := addOnce(nil, d.note.text)
 	for _, st := range ownSteps {
 		notes = addOnce(notes, st.note)
 	}
-	d.note = strings.Join(notes, "; ")
+	d.note.text = strings.Join(notes, "; ")
 	d.Actions = plan{steps: ownSteps}.actions()
 	if slices.ContainsFunc(d.Actions, Action.isFix) {
 		d.Actions = append(slices.DeleteFunc(d.Actions, Action.isFix), fix...)
@@ -264,19 +272,19 @@ func (t *trial) wordHiddenStop(d Problem, stopsNow bool) Problem {
 }
 
 // whatWasTried returns a note for a step whose problem is left to the operator. The note lists the candidates that the
-// search has tried in vain, or says that the search reached its limit. It is "" if there was nothing to try.
-func (x *search) whatWasTried(st step) string {
+// search has tried in vain, or says that the search reached its limit. It is empty if there was nothing to try.
+func (x *search) whatWasTried(st step) note {
 	var tried []string
 	for _, c := range st.candidates {
 		tried = addOnce(tried, strings.Join(instructionTexts(c.actions), ", then "))
 	}
 	switch {
 	case x.isExhausted():
-		return fmt.Sprintf("ckpt simulated %d plans, none of which solves the problem, and then stopped trying", x.tried)
+		return note{text: "ckpt reached its limit of simulated plans, and none solves the problem"}
 	case tried == nil:
-		return ""
+		return note{}
 	}
-	return "ckpt simulated these steps, and none solves the problem: " + strings.Join(tried, "; ")
+	return note{"ckpt simulated these steps, and none solves the problem", []Action{{Text: strings.Join(tried, "; ")}}}
 }
 
 // isPodListWorthAsking reports whether to ask the user for a list of pods (--pods), which has their specs. If the plan's
@@ -314,7 +322,7 @@ func (x *search) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 	}
 	out.actions = []Action{{Kind: CorrectConfig, Field: firstField, Text: "correct or leave out" + setFlags(wrong) + gatesFlag(wrongGates)}}
 	if better != nil {
-		out.notes = []string{"try" + setFlags(better)}
+		out.addNote("try" + setFlags(better))
 	}
 	for _, p := range decisiveProblems(x.node.problems()) {
 		out.problems = append(out.problems, x.node.describe(p))

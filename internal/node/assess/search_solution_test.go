@@ -14,7 +14,7 @@ func TestStepsOfOneProblemDoNotRepeatANote(t *testing.T) {
 	for _, note := range []string{"first", "second", "", "second", "first"} {
 		advised.steps = append(advised.steps, step{obstacle: o, candidate: candidate{note: note}})
 	}
-	if got, want := advised.describe(o, nil).note, "first; second"; got != want {
+	if got, want := advised.describe(o, nil).note.text, "first; second"; got != want {
 		t.Errorf("note %q, want %q", got, want)
 	}
 }

@@ -77,7 +77,7 @@ func (t *trial) mayStartAtRisk(done, remaining []Action) bool {
 	isInUse := hasAssignments(n) || (n.HadPods && len(n.Files) > 0)
 	mayHavePods := n.Running.HasRunningPods() || (n.Running == nil && isInUse)
 	areFilesJudged := at.Start.Checked(startup.CPUManagerState) && at.Start.Checked(startup.MemoryManagerState)
-	awaitsPodList := slices.ContainsFunc(remaining, func(a Action) bool { return a.isCheck })
+	awaitsPodList := slices.ContainsFunc(remaining, Action.isCheck)
 	endsDoubt := at.evidence().startEndangersPods() && t.fixed.evidence().sparesRunningPods()
 	return mayHavePods && (!areFilesJudged || awaitsPodList || endsDoubt)
 }

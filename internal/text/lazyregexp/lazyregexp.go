@@ -45,9 +45,6 @@ func (r *Regexp) ExpandString(dst []byte, template, src string, match []int) []b
 // Find calls [regexp.Regexp.Find].
 func (r *Regexp) Find(b []byte) []byte { return r.compiled().Find(b) }
 
-// FindAll calls [regexp.Regexp.FindAll].
-func (r *Regexp) FindAll(b []byte, n int) [][]byte { return r.compiled().FindAll(b, n) }
-
 // FindAllIndex calls [regexp.Regexp.FindAllIndex].
 func (r *Regexp) FindAllIndex(b []byte, n int) [][]int { return r.compiled().FindAllIndex(b, n) }
 

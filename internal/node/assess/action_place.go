@@ -1,0 +1,182 @@
+package assess
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+)
+
+// A place is where a command has to run.
+type place int
+
+const (
+	here         place = iota // where the current command runs, even if that reads a copy of the node
+	atFiles                   // where the kubelet's own files can be reached, which may be through a mount
+	inNodeShell               // in the node's own file system
+	onNodeItself              // on the node, which shows more than the current command has seen
+	inNamedDir                // here, on the directory that the user has given as a PATH; see [Scenario.canFixNamedDir]
+)
+
+// onNode starts an instruction that cannot be followed where ckpt runs.
+const onNode = "on the node: "
+
+// isRemote reports whether the operator has to go to the node to get to a place.
+func (s *Scenario) isRemote(p place) bool {
+	switch p {
+	case atFiles:
+		return s.isCopy()
+	case inNodeShell:
+		return s.isCopy() || s.Node.IsBelowRoot()
+	}
+	return p == onNodeItself
+}
+
+// where returns the words before a command that has to run in a place.
+func (s *Scenario) where(p place) string {
+	if s.isRemote(p) {
+		return onNode
+	}
+	return ""
+}
+
+// whereToStep is like where, for a step of a solution. In an answer about several nodes, "on the node" goes without saying.
+func (s *Scenario) whereToStep(p place) string {
+	if s.Several {
+		return ""
+	}
+	return s.where(p)
+}
+
+// A ckptCommand is a run of ckpt that an answer suggests.
+type ckptCommand struct {
+	*Scenario
+	place place
+	// verb is such as "fix". args are the flags and paths that do not depend on the place, with a space before each.
+	verb, args string
+	// path is the PATH for the place inNamedDir, unless args have one.
+	path string
+	// ownSettings leaves out the user's flags that describe the node.
+	ownSettings bool
+	// freshPodList has kubectl list the pods. Otherwise the command gets a list only if the current command has one.
+	freshPodList bool
+	allowLoss    bool
+	delay        time.Duration // how long to wait before the run
+}
+
+// line returns the command as a shell line. If withSudo is set, it has sudo where that is needed.
+func (c ckptCommand) line(withSudo bool) string {
+	isRemote := c.isRemote(c.place)
+	var flags string
+	switch {
+	case c.ownSettings:
+	case isRemote:
+		flags = c.PortableFlags
+	case c.place == inNamedDir:
+		flags, withSudo = c.Dir.Flags, withSudo && c.Dir.Sudo
+	default:
+		flags = c.Flags
+	}
+	if c.path != "" {
+		flags += " " + termtext.ShellPath(c.path)
+	}
+	line := "ckpt " + c.verb + flags + c.args
+	if withSudo {
+		line = "sudo " + line
+	}
+
+	// Without the list of pods, ckpt fix might refuse a repair that the current answer has promised.
+	given := c.PodList
+	if isRemote && hasPodList(c.Node) {
+		given = "-" // the user's file is not on the node
+	}
+	if given == "-" && c.mayLackAPIServer() {
+		given = ""
+	}
+	if c.freshPodList {
+		given = "-"
+	}
+	line = RepeatPodList(line, given, c.Node, isRemote || !c.isRemote(inNodeShell))
+
+	if c.allowLoss {
+		line += " --allow-loss"
+	}
+	if c.delay > 0 {
+		line = fmt.Sprintf("sleep %.0f && %s", c.delay.Seconds(), line)
+	}
+	return line
+}
+
+// String returns the command as an instruction that is no step of a solution.
+func (c ckptCommand) String() string { return c.where(c.place) + c.line(true /* withSudo */) }
+
+// step returns the action that runs the command.
+func (c ckptCommand) step() Action { return Action{}.running(c) }
+
+// running returns a copy of the action that runs c.
+func (a Action) running(c ckptCommand) Action {
+	a.ckpt, a.Kind, a.AllowLoss = &c, Manual, c.allowLoss
+	a.Run = c.line(true /* withSudo */)
+	a.Text = c.whereToStep(c.place) + a.Run
+	if c.verb == "fix" {
+		a.Kind, a.Command = RunFix, c.line(false /* withSudo */)
+	}
+	return a
+}
+
+// withPodList returns a copy of a run of ckpt, into which kubectl pipes the node's pods.
+func (a Action) withPodList() Action {
+	c := *a.ckpt
+	c.freshPodList = true
+	return a.running(c)
+}
+
+// allowingLoss returns a copy of a ckpt fix action with --allow-loss.
+func (a Action) allowingLoss() Action {
+	c := *a.ckpt
+	c.allowLoss = true
+	return a.running(c)
+}
+
+// inNamedDir returns a copy of a ckpt fix action that works on path, and not on the node that it was copied from.
+func (a Action) inNamedDir(path string) Action {
+	c := *a.ckpt
+	c.place, c.path, c.args = inNamedDir, path, commands{c.Scenario}.releaseFlag()
+	return a.running(c)
+}
+
+// WithPodList returns a shell line in which kubectl pipes the pods of the node n into a ckpt command. If n is nil or
+// its name is unknown, kubectl lists the pods of all nodes.
+//
+// runsOnNode says that the line is run in the node's own file system. kubectl then uses the kubelet's credentials,
+// which may list only that node's pods. Otherwise it uses the user's credentials. A command with --root does not count
+// as running on the node, because the paths in the kubelet's credentials are wrong from outside the mount.
+func WithPodList(command string, n *node.Snapshot, runsOnNode bool) string {
+	kubectl, selector := "kubectl", ""
+	if n != nil && n.Name != "" {
+		selector = " --field-selector " + termtext.ShellWord("spec.nodeName="+n.Name)
+		if runsOnNode && n.Kubeconfig != "" && hasShell(n) {
+			kubectl = "sudo kubectl --kubeconfig " + termtext.ShellWord(n.Kubeconfig)
+		}
+	}
+	return kubectl + " get pods -A" + selector + " -o json | " + command + " --pods -"
+}
+
+// hasShell reports whether the node has an ordinary shell, in which kubectl could run.
+func hasShell(n *node.Snapshot) bool {
+	return n.Distribution != "Talos" && n.Distribution != "Bottlerocket"
+}
+
+// RepeatPodList adds to a ckpt command the same list of pods that the current run got. given is the value of --pods in
+// the current run: a file, "-" for standard input, or "" for none. Standard input can be read only once, so for "-" a
+// kubectl pipe supplies the list again; n and runsOnNode are then as for [WithPodList].
+func RepeatPodList(command, given string, n *node.Snapshot, runsOnNode bool) string {
+	switch given {
+	case "":
+		return command
+	case "-":
+		return WithPodList(command, n, runsOnNode)
+	}
+	return command + " --pods " + termtext.ShellWord(given)
+}
