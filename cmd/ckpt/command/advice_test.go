@@ -54,7 +54,7 @@ func TestAdvice(t *testing.T) {
 		want string
 	}{
 		{fakenode.Situation{Title: "repair before a drain", Make: func(n *fakenode.Node) { n.StartContainers(); n.Files[fakenode.CPUFile] = nil },
-			Args: "--set cpuManagerPolicy=none"}, exitBad, "(exit code 1), start the kubelet\n  then   kubectl drain"},
+			Args: "--set cpuManagerPolicy=none"}, exitBad, "could not write the files\n  then   kubectl drain"},
 		{fakenode.Situation{Title: "edit before a drain", Make: func(n *fakenode.Node) { n.StartContainers(); n.Config["reservedSystemCPUs"] = "0-3" },
 			Args: "--set memoryManagerPolicy=None"}, exitBad, "\"0-1\"\n  then   sudo ckpt verify --root "},
 		{fakenode.Situation{Title: "whole cores", Make: func(n *fakenode.Node) { n.SMT, n.Config["reservedSystemCPUs"] = true, "1-3,14-15" }},
@@ -149,12 +149,12 @@ func TestAdvice(t *testing.T) {
 			exitBad, "\n  then   sudo ckpt fix --root"},
 		{fakenode.Situation{Title: "more memory for the kubelet", Make: func(*fakenode.Node) {}, Args: "--set kubeReserved.memory=3Gi"}, exitBad, "under kubeReserved set memory: 3Gi\n"},
 		{fakenode.Situation{Title: "policy off in the wrong case", Make: func(n *fakenode.Node) { n.Config["cpuManagerPolicy"] = "None" }},
-			exitBad, "to none\n  fix    in /var/lib/kubelet/config.yaml set cpuManagerPolicy: static\n  note "},
+			exitBad, "to none\n  fix    undo the change: in /var/lib/kubelet/config.yaml set cpuManagerPolicy: static\n  note "},
 		{fakenode.Situation{Title: "the same with an empty file", Make: func(n *fakenode.Node) {
 			fakenode.WithoutPolicy(fakenode.CPUFile, true)(n)
 			n.Config["cpuManagerPolicy"] = "None"
 		}},
-			exitBad, "fix    in /var/lib/kubelet/config.yaml set cpuManagerPolicy: static\n  then   sudo ckpt fix --root"},
+			exitBad, "in /var/lib/kubelet/config.yaml set cpuManagerPolicy: static\n  then   sudo ckpt fix --root"},
 		{fakenode.Situation{Title: "misspelt policy hides a missing file", Make: func(n *fakenode.Node) {
 			fakenode.WithoutPolicy(fakenode.CPUFile, false)(n)
 			n.Config["cpuManagerPolicy"] = "Static"

@@ -87,13 +87,20 @@ func writeRows(w io.Writer, rows output.Rows, show report.Options) error {
 	return err
 }
 
-// rowsToStart says if the job has ended with the kubelet stopped, and lists the steps that start it.
+// rowsToStart says if the job has ended with the kubelet stopped, and lists the steps that start it. If a repair leaves
+// pods in doubt that have yet to return, the last row says how to check them.
 func rowsToStart(job *repair.Job) (rows output.Rows) {
 	rows.Add("now", job.Ending.Status)
 	label := "next"
 	for _, step := range job.Ending.Steps {
 		rows.Add(label, step)
 		label = "then"
+	}
+	if fix := job.Plan.Assessment; job.Applied.Written && fix != nil && fix.After.DoubtsOnlyPendingPods() {
+		if job.Ending.Steps != nil { // the start is the next step
+			label = "note"
+		}
+		rows.Add(label, fix.After.StepAfterStart())
 	}
 	return rows
 }

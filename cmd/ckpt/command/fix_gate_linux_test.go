@@ -141,7 +141,7 @@ func TestRestoredFileThatLacksAPodIsRebuilt(t *testing.T) {
 		})
 		addBrace(n, fakenode.CPUFile)
 	})
-	says(t, "fix --yes --root host "+namedCPUFile, exitGood, "then rebuild it", "prod/upf-0")
+	says(t, "fix --yes --root host "+namedCPUFile, exitGood, "then rebuild the entries", "prod/upf-0")
 	wantVerbs(t, "stop start")
 	says(t, "verify --root host", exitGood)
 }

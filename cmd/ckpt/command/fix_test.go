@@ -51,7 +51,7 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 		_, said, _ := run(0, nil, "verify", "--root", dir)
 		steps := advice.FindAllStringSubmatch(said, -1)
 		own := slices.ContainsFunc(steps, func(step []string) bool { return strings.HasPrefix(step[1], "sudo ckpt fix") }) ||
-			strings.Contains(said, "offline and skip the steps above: sudo ckpt fix")
+			strings.Contains(said, "offline on purpose, do this instead: sudo ckpt fix")
 		before := contents(t, dir)
 		args := []string{"fix", "--root", dir, "--yes"}
 		if strings.Contains(said, "--allow-loss") {

@@ -236,7 +236,7 @@ func TestFixOnTheNodeKeepsThePodList(t *testing.T) {
 	const trial = "../../../testdata/trials/5-005-3/"
 	const withList = "    on the node: kubectl get pods -A --field-selector spec.nodeName=node-4 -o json | sudo ckpt fix --pods -\n"
 	for flags, want := range map[string]string{
-		"":                              withList + "  note    the list of pods may avoid this impact; to accept the impact instead, run on the node: sudo ckpt fix --allow-loss\n",
+		"":                              withList + "  note    to accept the risk instead, run on the node: sudo ckpt fix --allow-loss\n",
 		"--pods " + trial + "pods.json": withList,
 	} {
 		if _, out, _ := runCkpt(strings.Fields("verify " + trial + "node.tar.gz " + flags)...); !strings.HasSuffix(out, want) {

@@ -90,7 +90,7 @@ func TestRunningContainerBesideAnUnstartedOne(t *testing.T) {
 		wantCode      int
 		want          string
 	}{
-		"an init container": {[]string{"trainer"}, exitGood, routineWarning},
+		"an init container": {[]string{"trainer"}, exitGood, initWarning},
 		"an app container":  {[]string{"app", "trainer"}, exitBad, "may stop prod/db"},
 		"no answer":         {nil, exitUndecided, "--pods -"},
 	}) {

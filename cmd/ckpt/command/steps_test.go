@@ -151,7 +151,7 @@ func TestDaemonSetThatCannotReturnIsNotPaused(t *testing.T) {
 func TestWayOutWithOfflineCPUsReservesOthers(t *testing.T) {
 	wantAnswer(t, fakenode.Situation{Make: func(n *fakenode.Node) {
 		n.Config["reservedSystemCPUs"], n.Offline[14], n.Offline[15] = "0,14", true, true
-	}}, `to leave the CPUs offline and skip the steps above: in /var/lib/kubelet/config.yaml set reservedSystemCPUs: "0"; then sudo ckpt fix`, "kubectl")
+	}}, `if the CPUs are offline on purpose, do this instead: in /var/lib/kubelet/config.yaml set reservedSystemCPUs: "0"; then sudo ckpt fix`, "kubectl")
 }
 
 func TestDurationIsNotCorrectedAsAnAmount(t *testing.T) {

@@ -8,7 +8,7 @@
 //   - All text is sanitized by internal/text/termtext, so callers can pass names and values
 //     from files as they are.
 //   - Nothing is cut, and no word is broken. Prose wraps at the terminal's width between
-//     words, but not within "double quotes" or `backquotes`; nothing else wraps.
+//     words, but not within "double quotes", `backquotes` or a command; nothing else wraps.
 //   - Without a terminal, nothing wraps, so that grep finds each fact on one line.
 //   - Meaning never depends on colour.
 package page

@@ -3,6 +3,7 @@ package page
 import (
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -20,6 +21,10 @@ func (p *Page) wrap(text string, indent int) []string {
 	var lines []string
 	line, lineWidth := "", 0
 	list := splitWords(text)
+	if at := commandStart.FindStringSubmatchIndex(text); at != nil { // a command ends its sentence, and is pasted in one piece
+		start := max(at[2], at[4])
+		list = append(splitWords(text[:start]), text[start:])
+	}
 	for i, word := range list {
 		wordWidth := termtext.Width(word)
 		widthNeeded := lineWidth + 1 + wordWidth // with a space before the word
@@ -39,6 +44,9 @@ func (p *Page) wrap(text string, indent int) []string {
 	}
 	return append(lines, line)
 }
+
+// commandStart finds the start of a command in a sentence. The name ckpt also occurs in prose, but not after a colon.
+var commandStart = lazyregexp.New(`\b(sudo [a-z]|kubectl (?:get|drain|cordon|uncordon|delete|describe) )|: (ckpt (?:verify|explain|fix) [-/.'])`)
 
 // belongTogether reports whether two words are read as one: "4 GiB", "NUMA 1".
 func belongTogether(a, b string) bool {

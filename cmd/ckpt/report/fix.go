@@ -6,16 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
-	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // Fix describes a run of ckpt fix, for a node or for single files: its plan, and how much of that was carried out.
@@ -150,6 +148,7 @@ func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 // describeFiles says what happens to each file of the fix. The changes in a node's plan or an undo become rows of that
 // plan. Any other file gets a sentence of its own on p. node is nil for a fix of single files.
 func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o Options) {
+	var ofNode []Fixed
 	for _, c := range f.Files {
 		switch {
 		case c.Left != "":
@@ -163,13 +162,14 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 		case c.Steps == nil: // the plan has no change for this file
 			p.Answer(page.Good, c.File+": nothing to fix.")
 		case node == nil && f.Refused:
-			p.Answer(page.Bad, c.File+" is left as it is, because this repair could harm running pods.", c.stepRows("" /* prefix */)...)
+			p.Answer(page.Bad, c.File+" is left as it is, because this repair could harm running pods.", c.stepRows()...)
 		case node == nil:
-			p.Answer(page.Good, c.File+" can be fixed.", c.stepRows("" /* prefix */)...)
+			p.Answer(page.Good, c.File+" can be fixed.", c.stepRows()...)
 		default:
-			c.addChangeRows(rows, node)
+			ofNode = append(ofNode, c)
 		}
 	}
+	addChangeRows(rows, ofNode, node)
 	if f.Undo && len(f.Files) > 0 {
 		rows.Add("note", "the problems that the last fix repaired will return, so the kubelet may not start")
 	}
@@ -195,53 +195,6 @@ func (c *Fixed) writeRefusal(p *page.Page, o Options) {
 	p.Answer(page.Bad, c.File+" is "+refusal.Condition+".", rows...)
 }
 
-// addChangeRows adds the rows for the change to one of a node's files: what changes, and what that is based on. If the
-// change can harm running pods, rows with that impact follow. Otherwise notes list the assignments that it drops.
-func (c *Fixed) addChangeRows(rows *output.Rows, node *assess.Fix) {
-	for _, row := range c.stepRows(c.File + ": ") {
-		rows.Add(row.Label, node.Before.WithPodNames(row.Text))
-	}
-	if c.Lossy() {
-		rows.Add("impact", node.Costs(&c.Change)...)
-		return
-	}
-	for _, h := range c.Loses {
-		if resources := describeAssignments(h); resources != "" {
-			rows.Add("note", node.Before.WithPodNames(h.Pod)+" had "+resources)
-		}
-	}
-}
-
-// stepRows returns the rows for each step of the change: what it does to the content, and what it is based on. The steps get
-// rows of their own because a later step may revise an earlier one. prefix is put before the text of each step.
-func (c *Fixed) stepRows(prefix string) (rows output.Rows) {
-	for i, step := range remedy.WithAccounts(c.Change).Steps {
-		what := step.What
-		if i > 0 {
-			what = "then " + what
-		}
-		rows.Add("change", prefix+what)
-		rows.Add("edit", step.Edit...)
-		rows.Add("effect", step.Effect...)
-		rows.Add(c.basisLabel(step), step.Basis)
-	}
-	return rows
-}
-
-// basisLabel returns the label of the row that says what a step of the change is based on. Only a change that affects
-// no pod is called safe.
-func (c *Fixed) basisLabel(step remedy.Step) string {
-	switch {
-	case step.Does == remedy.Reseal:
-		return "note"
-	case !c.Lossy():
-		return "safe"
-	case step.Evidence != nil: // the row counts where the step's assignments come from
-		return "source"
-	}
-	return "reason"
-}
-
 // addImpact adds an "impact" row for each loss that running pods still suffer when the kubelet starts with the fixed
 // files. Some losses come from problems that the plan does not solve. Others arise because a starting kubelet admits
 // all running pods again, and may reject or move some.
@@ -262,8 +215,8 @@ func (f *Fix) addImpact(rows *output.Rows, node *assess.Fix) {
 		rows.Add("note", "to avoid this impact, do this before the fix: "+text)
 	}
 	// Gap is the missing evidence that makes the outcome unknown.
-	if after := node.After.Main; (f.Stop || f.Start) && after.Outcome == assess.Unknown {
-		rows.Add("note", "ckpt cannot tell whether starting the kubelet affects running pods: "+after.Gap.Err.Error())
+	if after := node.After.Main; after.Outcome == assess.Unknown && after.Gap.Part != gap.Admission { // that doubt is an impact
+		rows.Add("note", "ckpt cannot tell how the kubelet's start affects running pods: "+after.Gap.Err.Error())
 	}
 }
 
@@ -285,18 +238,6 @@ func (f *Fix) writeUndoProblems(p *page.Page) {
 	} else {
 		p.Answer(page.Plain, "There is nothing to undo.")
 	}
-}
-
-// describeAssignments lists the exclusive CPUs and the memory of a pod.
-func describeAssignments(h startup.Holder) string {
-	var all []string
-	if cpus, _ := kubelet.ParseCPUs(h.CPUs); len(cpus) > 0 {
-		all = append(all, words.CPUs(cpuList(cpus)))
-	}
-	for kind, size := range sorted.All(h.Memory) {
-		all = append(all, page.Size(size)+" of "+kind)
-	}
-	return page.And(all...)
 }
 
 // startCommand returns f.StartCommand, or by default the systemctl command that starts the kubelet.

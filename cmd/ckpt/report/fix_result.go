@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
@@ -55,19 +56,34 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 		p.Answer(page.Good, done, append(backups, kubeletRows...)...)
 	default: // the answer for the repaired node follows
 		p.Answer(page.Plain, done, backups...)
-		after := decidingGroupOf(node.After)
-		if f.Active && node.After.Outcome == assess.Bad {
-			after.Rows = toldOf(node.After.Main.OnceStarted()).Rows
-		}
-		if f.Running { // the kubelet has started, so the sentence must not say that it will
-			after.Sentence = node.After.Main.SentenceAfterStart
-		}
-		if node.After.DoubtsOnlyPendingPods() && f.Obstacle == "" {
-			kubeletRows.Add("note", "only pods that are not running yet are in doubt, so the repair counts as a success")
-		}
-		writeGroup(p, after, append(after.Rows, kubeletRows...))
+		f.writeRepairedNode(p, node, kubeletRows)
 	}
 	return writePage(w, p)
+}
+
+// writeRepairedNode writes the answer for a node whose files were written. It leaves out the causes that the plan has named.
+func (f *Fix) writeRepairedNode(p *page.Page, node *assess.Fix, kubeletRows []page.Row) {
+	after, answer := decidingGroupOf(node.After), node.After.Main
+	if node.After.DoubtsOnlyPendingPods() && f.Obstacle == "" {
+		starts := " should start."
+		if f.Running {
+			starts = " has started."
+		}
+		p.Answer(page.Good, "The files are repaired, and "+after.subject+starts, kubeletRows...)
+		return
+	}
+	if f.Active && node.After.Outcome == assess.Bad {
+		after.Rows = toldOf(answer.OnceStarted()).Rows
+	}
+	if f.Running { // the kubelet has started, so the sentence must not say that it will
+		after.Sentence = answer.SentenceAfterStart
+	}
+	inPlan := node.Before.Main.Causes
+	if answer.Outcome == assess.Unknown {
+		inPlan = append(slices.Clip(inPlan), answer.Gap.Err.Error())
+	}
+	rows := slices.DeleteFunc(slices.Clone(after.Rows), func(r page.Row) bool { return slices.Contains(inPlan, r.Text) })
+	writeGroup(p, after, append(rows, kubeletRows...))
 }
 
 // kubeletStatusRows says how the kubelet is doing if the fix has started it. Otherwise it gives the advice to start the
@@ -114,6 +130,8 @@ func (f *Fix) whatWasDone() string {
 	switch {
 	case written != nil && f.Undo:
 		done = append(done, "restored "+page.And(written...))
+	case len(written) > 2 && f.nodeAssessment() != nil: // the plan has listed them
+		done = append(done, "wrote "+page.Count(len(written), "file", "files"))
 	case written != nil:
 		done = append(done, "wrote "+page.And(written...))
 	}

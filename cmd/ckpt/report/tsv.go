@@ -14,8 +14,8 @@ import (
 // container's output in the pod's status.
 const maxTSV = 1900
 
-// tsvRow is one line of -o tsv, for a node or a file. effect is "stops", "loses" or "warns" for a bad node. A good
-// node on which a restart may end an init container has "warns" too.
+// tsvRow is one line of -o tsv, for a node or a file. effect is "stops", "loses" or "warns" for a bad node, and is
+// otherwise empty.
 type tsvRow struct {
 	name                          string
 	outcome                       assess.Outcome
@@ -73,7 +73,7 @@ func tsvRowOfNode(a *NodeAnswer, main Told) tsvRow {
 	case a.isBadOnlyByWarnings():
 		row.effect, row.problem = "warns", strings.Join(a.warningMessages(), "; ")
 	case runningInit != nil && row.outcome == assess.Good:
-		row.effect, row.problem, row.fix = "warns", runningInit.Message, runningInit.Hint
+		row.problem, row.fix = runningInit.Message, runningInit.Hint
 	case runningInit != nil:
 		row.problem = cmp.Or(row.problem, a.Undecided) + "; " + runningInit.Message
 	case row.problem == "":

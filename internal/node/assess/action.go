@@ -222,16 +222,16 @@ func commandAction(kind Kind, command string, effect func(*node.Snapshot)) Actio
 
 // onlineAction returns the command that brings offline CPUs online. If hyperthreading (SMT) is turned off, the command
 // turns that on instead, which is taken to bring back all offline CPUs.
-func onlineAction(snap *node.Snapshot, cpus []int) Action {
+func (cmd commands) onlineAction(cpus []int) Action {
 	requested := cpuset.New(cpus...)
 	var a Action
-	if snap.Machine.NoSMT { // one switch brings back the second thread of every core
+	if cmd.Node.Machine.NoSMT { // one switch brings back the second thread of every core
 		const enableSMT = "echo on | sudo tee /sys/devices/system/cpu/smt/control"
-		a = commandAction(OnlineCPUs, enableSMT, onlineEffect(slices.Concat(cpus, snap.Machine.Offline)))
+		a = commandAction(OnlineCPUs, enableSMT, onlineEffect(slices.Concat(cpus, cmd.Node.Machine.Offline)))
 	} else {
 		a = commandAction(OnlineCPUs, "sudo chcpu -e "+requested.String(), onlineEffect(cpus))
 	}
-	a.CPUs = requested
+	a.CPUs, a.Text = requested, cmd.whereToStep(atFiles)+a.Run
 	return a
 }
 

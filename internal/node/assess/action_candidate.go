@@ -32,6 +32,18 @@ func changing(actions ...Action) candidate { return candidate{actions: actions} 
 // prefers other candidates.
 func givingUp(actions ...Action) candidate { return candidate{actions: actions, concedes: true} }
 
+// undoing returns a candidate that takes back a change of the configuration. setting is that change, as field=value. The note
+// does not say how to make the change, because that takes a drain, for which the kubelet has to work again.
+func (cmd commands) undoing(setting string, actions ...Action) candidate {
+	actions = slices.Clone(actions)
+	if !cmd.Planned { // another release may have another default
+		actions[0].Text = "undo the change: " + actions[0].Text
+	}
+	ask := cmd.verifyAt(atFiles)
+	ask.args += setFlags([]string{setting})
+	return changing(actions...).noting(note{"to see how to make the change safely afterwards", []Action{ask.step()}}.String())
+}
+
 // noting returns a copy of the candidate with a note.
 func (c candidate) noting(note string) candidate {
 	c.note = note

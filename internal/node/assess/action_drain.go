@@ -61,7 +61,7 @@ func (ev evictor) looksDrained() bool {
 	})
 }
 
-// howToVacate returns a clause for a note, which says how to take pods off the node before a change.
+// howToVacate returns a clause for a note, which says how to take pods off a node whose kubelet works.
 func (ev evictor) howToVacate(pods []startup.Holder) string {
 	mayStay := filter(pods, func(h startup.Holder) bool { return ev.mayRun(h) && ev.drainEffect(h.Pod) != inventory.Evicts })
 	byHand := ev.stop(mayStay)

@@ -28,9 +28,7 @@ func (an answerer) kubeadmNote(a *Answer) string {
 	}
 	editsFile := slices.ContainsFunc(a.Actions, func(action Action) bool { return action.File == node.ConfigFile })
 	if editsFile {
-		return "kubeadm upgrade overwrites " + node.ConfigFile + ". To keep the change, also make it " +
-			"in the ConfigMap kubelet-config, which applies to all nodes. For this node alone, use a patch named " +
-			"kubeletconfiguration.yaml in the directory that you give to kubeadm with --patches"
+		return "kubeadm upgrade overwrites config.yaml, so also check the ConfigMap kubelet-config"
 	}
 	isInFile := func(field string) bool { return n.Source.Place(field) == config.Place{File: node.ConfigFile} }
 	setsStaticCPU := settings.StaticCPU() && isInFile("cpuManagerPolicy")

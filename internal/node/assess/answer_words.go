@@ -87,10 +87,9 @@ func wordProblems(a *Answer) Wording {
 	problems := mergeGateProblems(a.Problems)
 	w.Clauses = distinctHeadlines(problems)
 	firstLineIsSummary := len(mainReasons(a)) > 1
-	for _, p := range problems {
+	for _, p := range mergeDamagedFiles(problems) {
 		if a.isStoppedByOtherProblem() { // the first line names none of the file's problems
 			w.Causes = addOnce(w.Causes, asRowOfItsOwn(p, true /* kubeletStops */))
-			w.Notes = addOnce(w.Notes, p.note.String())
 			continue
 		}
 		if p.causeIsGeneral && len(problems) > 1 { // a general explanation is printed only for a node's sole problem
@@ -98,12 +97,14 @@ func wordProblems(a *Answer) Wording {
 		}
 		w.addCauseOf(p, a.advice.stops, firstLineIsSummary)
 		w.Causes = addOnce(w.Causes, p.details...)
-		w.Notes = addOnce(w.Notes, p.note.String())
 	}
-	for _, p := range mergeGateProblems(a.advice.separate) {
+	separate := mergeGateProblems(a.advice.separate)
+	for _, p := range mergeDamagedFiles(separate) {
 		if row := asRowOfItsOwn(p, a.advice.nodeStops); row != "" {
 			w.Causes = addOnce(w.Causes, separateProblem+row)
 		}
+	}
+	for _, p := range slices.Concat(problems, separate) {
 		w.Notes = addOnce(w.Notes, p.note.String())
 	}
 	for _, n := range a.advice.notes {

@@ -1,11 +1,13 @@
 package assess
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 	"strconv"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
@@ -13,6 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // badFileCheck is for a file that is damaged, or that this kubelet reads only in part.
@@ -21,9 +24,10 @@ type badFileCheck struct{ baseCheck }
 // describe returns the headline and cause for a state file that the kubelet refuses or ignores. A kubelet starts in
 // spite of a bad device checkpoint, so for that file the headline is the harm to pods, and the fault is its cause.
 func (ch badFileCheck) describe(p problem.Problem) Problem {
-	headline, cause := ch.describeFault(p)
+	fault := ch.describeFault(p)
 	if p.Code != finding.DevicesIgnored.Code {
-		return Problem{headline: headline, cause: cause, note: note{text: ch.noteOnKnownClaims(p)}}
+		fault.note.text = ch.noteOnKnownClaims(p)
+		return fault
 	}
 	harm := "may give devices that are in use to other pods"
 	switch in := ch.startInput(); {
@@ -32,7 +36,7 @@ func (ch badFileCheck) describe(p problem.Problem) Problem {
 	case in.RunsWithoutDevices():
 		harm = "cannot read its device file"
 	}
-	return Problem{headline: harm, cause: headline}
+	return Problem{headline: harm, cause: fault.headline}
 }
 
 // noteOnKnownClaims names the pods that are known to have claims, if the repair of dra_manager_state cannot name all pods
@@ -54,31 +58,58 @@ func (ch badFileCheck) noteOnKnownClaims(p problem.Problem) string {
 //
 // The headline is normally a whole clause, such as "cpu_manager_state is corrupt". For an ignored part it has no subject,
 // because the kubelet then starts, and the answer puts it after "the kubelet will start, but". See also [headlineAsRow].
-func (ch badFileCheck) describeFault(p problem.Problem) (headline, cause string) {
-	if p.Cause == problem.FileDirectory {
-		return p.File + " is a directory", ""
-	}
-	if isDamaged := p.Cause != problem.FileForeign; isDamaged {
+func (ch badFileCheck) describeFault(p problem.Problem) Problem {
+	switch {
+	case p.Cause == problem.FileDirectory:
+		return Problem{headline: p.File + " is a directory"}
+	case p.Cause != problem.FileForeign:
 		return ch.describeDamage(p)
+	case p.Code == finding.FileRefused.Code:
+		return Problem{headline: whyRefused(ch.Node, p.File)}
 	}
-	if p.Code == finding.FileRefused.Code {
-		return whyRefused(ch.Node, p.File), ""
-	}
-	headline = "ignores " + p.Ignored + " in " + p.File
+	cause := "the file is intact, but it is from another release, and this kubelet forgets the part that it cannot read"
 	if ch.lacksPodLevelGate(p) {
-		return headline, "feature gate " + kubelet.GatePodLevelResourceManagers + " was turned off"
+		cause = "feature gate " + kubelet.GatePodLevelResourceManagers + " was turned off"
 	}
-	return headline, "the file is intact, but it is from another release, and this kubelet forgets the part that it cannot read"
+	return Problem{headline: "ignores " + p.Ignored + " in " + p.File, cause: cause}
 }
+
+// A condition completes a sentence about one damaged file, or about several.
+type condition struct{ one, many string }
 
 // describeDamage is for a state file that looks damaged. The wording is cautious if a field that ckpt does not know may
 // explain the wrong checksum.
-func (ch badFileCheck) describeDamage(p problem.Problem) (headline, cause string) {
+func (ch badFileCheck) describeDamage(p problem.Problem) Problem {
 	if field := ch.unverifiableField(p.File); field != "" {
-		return p.File + " cannot be verified",
-			"the checksum does not match, possibly because a newer kubelet wrote the file, which has the unknown field " + strconv.Quote(field)
+		return Problem{headline: p.File + " cannot be verified",
+			cause: "the checksum does not match, possibly because a newer kubelet wrote the file, which has the unknown field " + strconv.Quote(field)}
 	}
-	return p.File + " is " + string(p.Cause), ch.damageCause(p)
+	d := Problem{damage: condition{"is " + string(p.Cause), "are " + string(p.Cause)}, cause: ch.damageCause(p)}
+	if damage := ch.Node.Verdict(p.File).Damage; damage != nil && damage.Reason == kubelet.DamageNUL && ch.restoreStep(p.File) == nil {
+		d.damage, d.cause = condition{"contains zero bytes", "contain zero bytes"}, "a power cut can leave the blocks of a file unwritten"
+		if len(bytes.Trim(ch.Node.Files[p.File], "\x00")) == 0 {
+			d.damage = condition{"contains only zeros", "contain only zeros"}
+		}
+	}
+	d.headline = p.File + " " + d.damage.one
+	return d
+}
+
+// mergeDamagedFiles returns the problems with one for all files that are damaged in the same way.
+func mergeDamagedFiles(all []Problem) (merged []Problem) {
+	for _, p := range all {
+		isAlike := func(other Problem) bool {
+			return p.damage != condition{} && other.damage == p.damage && other.cause == p.cause && other.Stops == p.Stops
+		}
+		if slices.ContainsFunc(merged, isAlike) {
+			continue
+		}
+		if alike := filter(all, isAlike); len(alike) > 1 {
+			p.headline = words.And(collections.MapSlice(alike, func(p Problem) string { return p.File })...) + " " + p.damage.many
+		}
+		merged = append(merged, p)
+	}
+	return merged
 }
 
 // candidates returns the possible solutions for a state file that the kubelet refuses or ignores. They are normally the

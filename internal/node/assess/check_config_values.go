@@ -141,7 +141,7 @@ func (co corrector) absentReservedCPUs(p problem.Problem) configFault {
 	present := cpulist.Set(p.Better) // the reserved CPUs that are online
 	edits := co.edit.reservedCPUEdits(present, present.Size())
 	if p.Cause == problem.CPUsOffline {
-		bringOnline := changing(onlineAction(co.Node, p.CPUs))
+		bringOnline := changing(commands{co.Scenario}.onlineAction(p.CPUs))
 		return fault(headline+" offline", "", append([]candidate{bringOnline}, edits...)...)
 	}
 	return fault(headline+" not on this machine", "", edits...)

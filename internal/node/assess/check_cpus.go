@@ -94,9 +94,9 @@ func (ch changedCPUsCheck) candidates(p problem.Problem) []candidate {
 	case ch.refusesOwnFile(p):
 		undoCause = changing(ch.edit.remove("cpuManagerPolicyOptions.strict-cpu-reservation"))
 	case p.Cause == problem.CPUsOffline:
-		undoCause = changing(onlineAction(ch.Node, p.CPUs))
+		undoCause = changing(ch.command.onlineAction(p.CPUs))
 	case p.Cause == problem.CPUsIgnored && ch.gateTurnedOff(gate):
-		undoCause = changing(ch.edit.enableGates(gate)...).noting("to turn the feature gate off, " + ch.evict.howToVacate(ch.podsAtRisk(p)))
+		undoCause = ch.command.undoing("featureGates."+gate+"=false", ch.edit.enableGates(gate)...)
 	default:
 		return standard
 	}

@@ -88,7 +88,8 @@ func (ch returningPodsCheck) candidates(p problem.Problem) (all []candidate) {
 	if !ch.Node.Kubelet.Running || ch.Planned {
 		steps = append([]Action{ch.startOrRestart()}, steps...)
 	}
-	return append(all, candidate{actions: steps, letsLossHappen: true})
+	const why = "ckpt cannot prevent this, because a device plugin can register only with a running kubelet"
+	return append(all, candidate{actions: steps, note: why, letsLossHappen: true})
 }
 
 // returningPodsGap returns a gap if pods with extended resources will return to a node without a device file, and it is

@@ -168,6 +168,6 @@ func (ch changedMemoryCheck) candidates(p problem.Problem) []candidate {
 	if p.Code != finding.ReservedMemory.Code || len(before) == 0 {
 		return ch.standardCandidates(p)
 	}
-	restore := changing(ch.edit.set("reservedMemory", before.yaml())).noting("to change reservedMemory, " + ch.evict.howToVacate(ch.podsAtRisk(p)))
+	restore := ch.command.undoing("reservedMemory="+ch.edit.usableReservations().yaml(), ch.edit.set("reservedMemory", before.yaml()))
 	return ch.standardCandidates(p, restore)
 }

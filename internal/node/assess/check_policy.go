@@ -69,12 +69,10 @@ func (ch policyTurnedOffCheck) describe(p problem.Problem) Problem {
 func (ch policyTurnedOffCheck) candidates(p problem.Problem) []candidate {
 	// The check finds this problem only if the state file is missing or does not decode, so one that exists is damaged.
 	_, isDamaged := ch.Node.Files[p.File]
-	turnOn := changing(ch.edit.set(p.Field, p.Was))
+	turnOn := ch.command.undoing(p.Field+"="+p.Is, ch.edit.set(p.Field, p.Was))
 	if isDamaged {
 		const keepOff = "to keep the policy off and accept that the kubelet no longer pins these pods"
 		turnOn.note = note{keepOff, []Action{ch.fixAction(p).allowingLoss()}}.String()
-	} else {
-		turnOn.note = ch.howToKeepPolicy(p)
 	}
 	turnOn.actions[0].note = "if an NRI plugin or the DRA driver dra.cpu pins these pods, leave the policy off"
 	return slices.Concat([]candidate{turnOn}, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
@@ -108,14 +106,9 @@ func (ch policyChangeCheck) candidates(p problem.Problem) []candidate {
 	if !mayCostPods || !slices.Contains(fieldValues[p.Field], p.Was) {
 		return ch.standardCandidates(p)
 	}
-	note := ch.howToKeepPolicy(p)
+	undo := ch.command.undoing(p.Field+"="+p.Is, ch.edit.set(p.Field, p.Was))
 	if pods := filter(p.Pods, ch.mayRun); len(pods) > 0 {
-		note = podsHave(ch.Node, pods, pinningPolicies[p.File].holds) + "; " + note
+		undo.note = podsHave(ch.Node, pods, pinningPolicies[p.File].holds) + "; " + undo.note
 	}
-	return ch.standardCandidates(p, changing(ch.edit.set(p.Field, p.Was)).noting(note))
-}
-
-// howToKeepPolicy returns the note for an operator who wants the configured policy, and not the old one back.
-func (ch checker) howToKeepPolicy(p problem.Problem) string {
-	return "if you do want " + p.Field + " " + p.Is + ", " + ch.evict.howToVacate(ch.podsAtRisk(p))
+	return ch.standardCandidates(p, undo)
 }

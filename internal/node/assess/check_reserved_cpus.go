@@ -54,7 +54,7 @@ func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 	}
 	if operatorChoseCPUs && len(notShared) > 0 {
 		for i := range edits {
-			edits[i].note = "to reserve " + cpusPhrase(notShared) + ", " + ch.evict.howToVacate(ch.podsAtRisk(p))
+			edits[i] = ch.command.undoing(p.Field+"="+p.Is, edits[i].actions...)
 		}
 	}
 	return ch.standardCandidates(p, edits...)

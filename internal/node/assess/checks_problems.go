@@ -27,6 +27,8 @@ type Problem struct {
 	losers []startup.Holder
 	// gates are the problems of the feature gates that the headline is about.
 	gates []problem.Problem
+	// damage is how a file is damaged, if the headline says only that.
+	damage condition
 	// note is printed among the answer's notes. It can be an alternative to the problem's actions, for example.
 	note note
 	// omitsPods is set if the words do not name the affected pods, because ckpt fix can prevent the loss.

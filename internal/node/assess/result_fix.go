@@ -205,6 +205,14 @@ func (r *Result) DoubtsOnlyPendingPods() bool {
 	return r.Outcome != Good && r.SparesRunningPods() && !slices.ContainsFunc(decisiveProblems(r.Main.found), isCertain)
 }
 
+// StepAfterStart returns how to find out what has become of the pods that [Result.DoubtsOnlyPendingPods] is about.
+func (r *Result) StepAfterStart() string {
+	if slices.ContainsFunc(r.Main.found, func(p problem.Problem) bool { return p.Cause == podsReturn }) {
+		return r.mainChecker().command.checkAfterPluginsRegister().Text
+	}
+	return "once the node is Ready, look for rejected pods: " + listFailedPods(r.Snapshot)
+}
+
 // Undecided returns an error that names the missing evidence and a next step if the start cannot be simulated, so that
 // no fix can be planned; otherwise nil.
 func (f *Fix) Undecided() error {

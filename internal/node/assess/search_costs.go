@@ -1,6 +1,8 @@
 package assess
 
 import (
+	"strings"
+
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -32,7 +34,10 @@ func (out *solution) adviseFix(t *trial) []Action {
 		out.notes = append(out.notes, note{tryFirst, []Action{withList.step()}})
 		return []Action{fix}
 	}
-	out.notes = append(out.notes, note{"the list of pods may avoid this impact; to accept the impact instead", []Action{fix}})
+	if out.costs != nil { // they are those of the alternative
+		out.costs = []string{"ckpt needs the list of pods to rule out this risk: " + strings.Join(out.costs, "; ")}
+	}
+	out.notes = append(out.notes, note{"to accept the risk instead", []Action{fix}})
 	out.simulated = false // the impact is known only once ckpt fix has the list
 	return append([]Action{withList.step()}, asAlternatives(fix)...)
 }

@@ -177,7 +177,12 @@ func (out *solution) addAlternatives(best *trial, i int, described *Problem) {
 		}
 	}
 	if slices.ContainsFunc(advised.actions, Action.bringsCPUsOnline) {
-		out.offer(described, "to leave the CPUs offline and skip the steps above", best.search.alternativeWithCPUsOffline(best))
+		const onPurpose = "if the CPUs are offline on purpose, "
+		offline := best.search.alternativeWithCPUsOffline(best)
+		out.offer(described, onPurpose+"do this instead", offline)
+		if otherSteps := slices.DeleteFunc(best.actions(), Action.bringsCPUsOnline); offline != nil && inOneLine(offline) == inOneLine(otherSteps) {
+			described.note = note{text: onPurpose + "skip the step that brings them online"}
+		}
 	}
 }
 

@@ -20,6 +20,9 @@ func WithAccounts(c Change) Change {
 	old := c.Old
 	for i := range c.Steps {
 		c.Steps[i].setAccount(old)
+		if c.Steps[i].mayHideResize {
+			c.Steps[i].Effect = append(c.Steps[i].Effect, "if a pod has a pending resize, the kubelet may reject pods when they return")
+		}
 		old = c.Steps[i].newBytes
 	}
 	return c

@@ -25,12 +25,12 @@ func (s *Step) describe(file string, releases []string) string {
 	case Restore:
 		return s.describeRestore()
 	case Convert:
-		return "convert it to the format of kubelet " + releases[0]
+		return "convert the content to the format of kubelet " + releases[0]
 	case Rebuild:
 		if kubelet.KindOfName(file) == kubelet.Allocated {
-			return "rebuild it from the resources that the containers were last given"
+			return "rebuild the entries from the resources that the containers were last given"
 		}
-		return "rebuild it from the running containers"
+		return "rebuild the entries from the running containers"
 	case Assign:
 		return "add entries for containers that are not running"
 	case Salvage:

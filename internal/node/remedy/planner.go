@@ -111,9 +111,7 @@ func (p *planner) acceptStep(change *Change, step *Step) {
 	step.What = step.describe(file, p.input.Releases)
 	if change.Idle && (step.lossUnknown || len(step.losers) > 0) {
 		step.Basis = "no pod runs at the moment, so none is affected"
-		if recordsResizes(file) {
-			step.Basis = "no pod runs at the moment; when pods return, the kubelet may reject one that has a pending resize"
-		}
+		step.mayHideResize = recordsResizes(file)
 	}
 	change.New = step.newBytes
 	change.Steps = append(change.Steps, *step)

@@ -125,6 +125,8 @@ type Step struct {
 	losers      []startup.Holder // the pods that may lose assignments by this step
 	lossUnknown bool             // further pods, which cannot be named, may lose theirs
 	freedPods   []string         // the pods without a cgroup whose entries it drops to make room
+	// mayHideResize is set if no pod runs, and the step drops the record of the resources that pods had before a pending resize.
+	mayHideResize bool
 }
 
 // Lossy reports whether any change of the plan may take an assignment, such as CPUs, memory or a claim, from a pod.
