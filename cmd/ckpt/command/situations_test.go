@@ -94,8 +94,8 @@ func transcript(t *testing.T, test func(t *testing.T, s fakenode.Situation) stri
 	return strings.Join(parts, "")
 }
 
-// takesAllSituations reports whether tests that usually take a sample have to take all.
-func takesAllSituations() bool { return *update || effort.Every(4) == 1 }
+// takesAllSituations reports whether a golden is compared in full. Only the quick run takes a sample.
+func takesAllSituations() bool { return *update || !effort.Quick() }
 
 // goldenTranscript compares the transcript of a costly test with a file, and returns it. Of a sample of
 // the situations, each part has to be in the file.
@@ -115,7 +115,7 @@ func goldenTranscript(t *testing.T, file string, test func(t *testing.T, s faken
 		}
 		part := test(sub, s)
 		if !strings.Contains(string(want), part) {
-			sub.Errorf("%s does not have this; CKPT_EFFORT=4 shows the difference:\n%s", file, part)
+			sub.Errorf("%s does not have this; CKPT_EFFORT=1 shows the difference:\n%s", file, part)
 		}
 		return part
 	})
