@@ -32,7 +32,7 @@ func TestRepairAfterAPowerCutSaysEachThingOnce(t *testing.T) {
 				fakeUnit(t, unit)
 			}
 			code, out, _ := runCkpt("fix", "--yes", "--root", "host")
-			for _, text := range []string{"contain only zeros: a power cut", "  change ", "  safe ", "pending resize", "is uncertain:", "Done: wrote 4 files.",
+			for _, text := range []string{"contain only zeros: a power cut", "  change ", "  safe ", "pending resize", "cannot tell whether the kubelet will admit prod/db and prod/web after the boot", "Done: wrote 4 files.",
 				"The files are repaired, and kubelet 1.36 should start.\n", "  next "} {
 				if strings.Count(out, text) != 1 {
 					t.Errorf("want %q exactly once:\n%s", text, out)
@@ -77,5 +77,14 @@ func TestCommandInANoteIsNotWrapped(t *testing.T) {
 	const command = "sudo ckpt verify --root host --set cpuManagerPolicy=none\n"
 	if _, out, _ := run(50, nil, "verify", "--root", "host"); !strings.Contains(out, " "+command) {
 		t.Errorf("want %q on one line:\n%s", command, out)
+	}
+}
+
+func TestDoubtAboutRunningPodsIsNamedOnce(t *testing.T) {
+	root := unpackNode(t, "testdata/more-hugepages.tar.gz")
+	setContent(t, root+namedCPUFile, strings.Repeat("\x00", len(contentOf(t, root+namedCPUFile))))
+	code, out, _ := runCkpt("fix", "--yes", "--root", root)
+	if code != exitUndecided || strings.Count(out, "is allocatable") != 1 || !strings.Contains(out, "The files are repaired, and kubelet 1.32 will start, but may reject") {
+		t.Errorf("exit code %d, want 3, the doubt once, and an ending that says that the files are repaired:\n%s", code, out)
 	}
 }

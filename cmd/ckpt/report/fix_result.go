@@ -81,6 +81,9 @@ func (f *Fix) writeRepairedNode(p *page.Page, node *assess.Fix, kubeletRows []pa
 	inPlan := node.Before.Main.Causes
 	if answer.Outcome == assess.Unknown {
 		inPlan = append(slices.Clip(inPlan), answer.Gap.Err.Error())
+		if answer.Start.Starts {
+			after.subject = "The files are repaired, and " + after.subject
+		}
 	}
 	rows := slices.DeleteFunc(slices.Clone(after.Rows), func(r page.Row) bool { return slices.Contains(inPlan, r.Text) })
 	writeGroup(p, after, append(rows, kubeletRows...))

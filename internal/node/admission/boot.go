@@ -26,7 +26,7 @@ func DoubtsAfterBoot(in *startup.Input, outcome *Outcome) (doubts []UnknownOutco
 	for _, p := range pods {
 		isListed := slices.ContainsFunc(outcome.Unknown, func(u UnknownOutcome) bool { return u.Pod == p.UID })
 		if p.AwaitsStart && p.IsUnrecorded() && !isListed {
-			doubts = append(doubts, UnknownOutcome{Pod: p.UID, Why: why})
+			doubts = append(doubts, UnknownOutcome{Pod: p.UID, Why: why, AfterBoot: true})
 		}
 	}
 	return doubts

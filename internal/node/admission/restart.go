@@ -50,6 +50,8 @@ type UnknownOutcome struct {
 	Replaced bool
 	// OfRequests is set if the doubt is whether the requests of all pods together fit on the node.
 	OfRequests bool
+	// AfterBoot is set if the pod has yet to return after a boot, and nothing records its requests.
+	AfterBoot bool
 }
 
 // Restart simulates how the kubelet admits all its pods again after a start, and returns which pods lose something. As

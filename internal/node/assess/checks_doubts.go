@@ -41,10 +41,14 @@ func (e evidence) admissionGap() *gap.Gap {
 	if slices.ContainsFunc(doubts, func(d admission.UnknownOutcome) bool { return d.Replaced }) {
 		aboutStaticPods = ". Also, " + replacedCause
 	}
+	isOnlyUnrecorded := func(d admission.UnknownOutcome) bool { return d.AfterBoot }
 	var err error
 	switch {
 	case first.Pod == "": // a doubt about the node as a whole
 		err = errors.New(first.Why + aboutOthers)
+	case len(filter(doubts, isOnlyUnrecorded)) == len(doubts):
+		err = doubtAboutPods("ckpt cannot tell whether the kubelet will admit " + shortPodList(e.Node, append(podsLikeFirst, otherPods...)) +
+			" after the boot, because " + words.Plural(len(doubts), "its", "their") + " requests are not recorded on the node")
 	case first.Rejection != nil && first.Replaced: // the rejection's figures hold for only one order of the pods
 		err = doubtAboutPods(replacedCause + ". There may be no room for " + shortPodList(e.Node, podsLikeFirst) + aboutOthers)
 	case first.Rejection != nil:

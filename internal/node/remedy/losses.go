@@ -30,7 +30,7 @@ func (p *planner) computeLosses(c *Change) {
 	}
 	if c.Lossy() && p.assignsNothing(c) {
 		c.Loses, c.Unread = []startup.Holder{}, false
-		c.Steps[len(c.Steps)-1].Basis = "the manager's policy assigns nothing to pods"
+		c.Steps[len(c.Steps)-1].Basis = "the policy is none, so it assigns nothing to pods"
 		return
 	}
 	inferred := p.evidence().InferAssignments()

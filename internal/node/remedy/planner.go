@@ -110,7 +110,7 @@ func (p *planner) acceptStep(change *Change, step *Step) {
 	step.file = edits.File{Kind: kubelet.KindOfName(file)}
 	step.What = step.describe(file, p.input.Releases)
 	if change.Idle && (step.lossUnknown || len(step.losers) > 0) {
-		step.Basis = "no pod runs at the moment, so none is affected"
+		step.Basis = "no pod runs at the moment"
 		step.mayHideResize = recordsResizes(file)
 	}
 	change.New = step.newBytes
