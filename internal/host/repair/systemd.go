@@ -92,9 +92,6 @@ func isRunByStartOf(ctx context.Context, units []string) bool {
 		return false
 	}
 	for _, unit := range units {
-		if !strings.HasSuffix(unit, ".service") {
-			continue
-		}
 		properties, _ := unitProperties(ctx, unit, "ActiveState,InvocationID") // without an answer, it is not known to wait
 		if properties["InvocationID"] == ownInvocation && properties["ActiveState"] == "activating" {
 			return true
