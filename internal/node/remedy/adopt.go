@@ -205,10 +205,8 @@ func checkOnlyTotalsDrifted(before, after *kubelet.MemoryState) error {
 // keepsReservedMemoryAndUsedHugePages reports whether a NUMA node still reserves the same memory for the system, and still has the
 // same total of each size of hugepages that pods use. Adopt refuses a change of either. It accepts any other change, such as a new
 // total of ordinary memory or of unused hugepages. A new size of hugepages may also come with a reservation, since no pod has any.
+// Neither node is nil, because checkAdoptable refuses a file with a null node.
 func keepsReservedMemoryAndUsedHugePages(before, after *kubelet.NUMANode) bool {
-	if before == nil || after == nil {
-		return false
-	}
 	for name, old := range before.MemoryMap {
 		now := cmp.Or(after.MemoryMap[name], new(kubelet.MemoryTable)) // a missing table counts as all zero
 		if old == nil || old.SystemReserved != now.SystemReserved {

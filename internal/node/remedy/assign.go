@@ -121,9 +121,6 @@ func (p *planner) addMemoryEntries(st kubelet.MemoryState, kept []Evidence) *Ste
 	}
 	// Less memory is free now, so other containers may need an entry of zero bytes to be admitted again.
 	rebuilt, placeholders := p.completeMemoryState(&st)
-	if rebuilt == nil {
-		return nil
-	}
 	step.Evidence = append(step.Evidence, placeholders...)
 	return p.proposeWithEvidence(step, rebuilt)
 }

@@ -2,7 +2,6 @@ package remedy
 
 import (
 	"slices"
-	"strings"
 
 	"k8s.io/utils/cpuset"
 
@@ -165,11 +164,8 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpus
 
 // holdersInBackups returns the pods that have any of the CPUs in a backup of cpu_manager_state.
 func (p *planner) holdersInBackups(cpus cpuset.CPUSet) (holders []startup.Holder) {
-	for name, blob := range sorted.All(p.input.Backups) {
-		if !strings.HasPrefix(name, startup.CPUManagerState+".") {
-			continue
-		}
-		// Read the backup as if it were the state file of a node.
+	for _, blob := range sorted.All(p.input.Backups) {
+		// Read the backup as if it were the CPU file of a node. A backup of another file assigns no CPUs.
 		backup := startup.Input{Files: startup.Files{startup.CPUManagerState: blob}}
 		held, _ := backup.Holders(startup.CPUManagerState)
 		for _, h := range held {

@@ -44,9 +44,6 @@ func (p *planner) freeUnused(changes map[string]*Change) {
 		return
 	}
 	atRiskIfKept := p.podsAtRisk(&startIfKept)
-	if len(atRiskIfKept) == 0 {
-		return
-	}
 	atRiskIfFreed := p.podsAtRisk(&startIfFreed)
 	if !endangersFewerPods(atRiskIfFreed, atRiskIfKept) {
 		return
@@ -63,12 +60,8 @@ func (p *planner) addFreeingStep(change *Change, content any, freed, rescued, di
 	if len(freed) == 0 {
 		return
 	}
-	step := p.propose(&Step{Does: Adapt, freedPods: freed}, content)
-	if step == nil {
-		return
-	}
-	step.Basis = "no container uses these entries, and they would make the kubelet reject " + strings.Join(rescued, ", ")
-	p.acceptStep(change, step)
+	basis := "no container uses these entries, and they would make the kubelet reject " + strings.Join(rescued, ", ")
+	p.acceptStep(change, p.propose(&Step{Does: Adapt, Basis: basis, freedPods: freed}, content))
 	p.displaced = displaced
 }
 

@@ -226,11 +226,7 @@ func KeepChanges(p *Plan, isWanted func(Change) bool) error {
 			p.Input.Files[c.File] = c.Old
 		}
 	}
-	droppedAny := len(kept) < len(p.Changes)
 	p.Changes = kept
-	if !droppedAny {
-		return nil
-	}
 	after, err := simulateStart(p.Input)
 	p.setOutcome(after)
 	return err
