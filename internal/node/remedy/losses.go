@@ -87,7 +87,11 @@ func (p *planner) addWaitingLosers(c *Change, newContent any, losers map[string]
 	// If the change drops entries to make room for some pods, it may put other pods at risk. Those displaced pods are losers too.
 	if Frees(c) {
 		for _, pod := range p.displaced {
-			waiting[pod] = cmp.Or(waiting[pod], "the pod is not running, and its assignments go to other pods")
+			if p.input.Inventory().Pod(pod).HasRunningContainer() {
+				losers[pod] = cmp.Or(losers[pod], "the kubelet may admit other pods first, and then reject this running pod")
+			} else {
+				waiting[pod] = cmp.Or(waiting[pod], "the pod is not running, and its assignments go to other pods")
+			}
 		}
 	}
 	for pod, why := range sorted.All(waiting) {

@@ -92,12 +92,12 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 		}
 	}
 	result := f.judge(step.newBytes)
+	if !format.AllMatch(result.Checksums) {
+		return NotResealed("the file has none of the kubelet's fields")
+	}
 	sharesCPUs := finding.First(result.Findings, finding.CPUHeldTwice, finding.CPUInDefault)
 	if fault := cmp.Or(finding.FirstOfSeverity(result.Findings, finding.Error), sharesCPUs); fault != nil {
 		return refuseInconsistent(result, fault)
-	}
-	if !format.AllMatch(result.Checksums) {
-		return NotResealed("the file has none of the kubelet's fields")
 	}
 	if known := config.PoliciesOf[v.Kind]; known != nil && !slices.Contains(known, result.Policy) {
 		return NotResealed(fmt.Sprintf("the policy is %q, but the kubelet knows only %s", result.Policy, words.And(known...)))
