@@ -113,7 +113,7 @@ func TestRebuildKeepsWaitingPods(t *testing.T) {
 		t.Fatalf("got %+v, %v; want a change whose basis ends with the pod large", c, err)
 	}
 	for pod, want := range map[string]bool{"a": true, "pulling": true, "rebooted": true, "deleted": false, "large": false} {
-		if kept := has(c.New, memory, pod, "app") != ""; kept != want {
+		if kept := strings.Contains(string(c.New), `"`+pod+`":`); kept != want {
 			t.Errorf("%s is kept: %t", pod, kept)
 		}
 	}

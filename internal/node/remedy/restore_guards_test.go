@@ -2,6 +2,7 @@ package remedy
 
 import (
 	"bytes"
+	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -25,14 +26,20 @@ func TestRestorationDoesNotGuess(t *testing.T) {
 		name  string
 		found []kubelet.Explanation
 		want  []byte
+		basis string
 	}{
-		{"one original", []kubelet.Explanation{original}, original.Was},
-		{"two originals", []kubelet.Explanation{original, rival}, nil},
-		{"a match that may be an accident", []kubelet.Explanation{accident}, nil},
+		{"one original", []kubelet.Explanation{original}, original.Was, "a checksum in the file matches"},
+		{"two originals", []kubelet.Explanation{original, rival}, nil, ""},
+		{"a match that may be an accident", []kubelet.Explanation{accident}, nil, ""},
+		{"an original and an accident", []kubelet.Explanation{original, accident}, original.Was, "matches 2 possible files"},
+		{"an original without a checksum", []kubelet.Explanation{{Confidence: kubelet.Certain, Was: []byte("{")}}, nil, ""},
 	} {
 		var got []byte
 		if step := r.choose(test.found, func([]byte) bool { return true }); step != nil {
 			got = step.newBytes
+			if !strings.Contains(step.Basis, test.basis) {
+				t.Errorf("%s: the basis is %q, want %q in it", test.name, step.Basis, test.basis)
+			}
 		}
 		if !bytes.Equal(got, test.want) {
 			t.Errorf("%s: restored %q, want %q", test.name, got, test.want)
