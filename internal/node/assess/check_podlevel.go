@@ -134,6 +134,15 @@ func (ch unsupportedPodLevelCheck) describe(p problem.Problem) Problem {
 	return d
 }
 
+// candidates returns the standard candidates. If the operator has turned the gate off, turning it on again is among them.
+func (ch unsupportedPodLevelCheck) candidates(p problem.Problem) []candidate {
+	const gate = startup.GatePodLevel
+	if isOn, isSet := ch.settings().FeatureGates[gate]; isSet && !isOn {
+		return ch.standardCandidates(p, ch.command.undoing("featureGates."+gate+"=false", ch.edit.enableGates(gate)...))
+	}
+	return ch.standardCandidates(p)
+}
+
 // describe names the pods whose pod-level resources the kubelet ignores, because an older kubelet did
 // not record them.
 func (ch ignoredPodLevelCheck) describe(p problem.Problem) Problem {
