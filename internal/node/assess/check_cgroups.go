@@ -42,7 +42,7 @@ func (ch reservedCgroupCheck) unusableCgroups() []unusableCgroup {
 // depends on the cgroup driver, so a cgroup is returned only if no possible driver gives a path that is known to work.
 func (ch reservedCgroupCheck) suspectCgroups() (all []unusableCgroup) {
 	faults := ch.Node.ReservedCgroups.Faults
-	if len(faults) == 0 || ch.Node.Only != "" {
+	if ch.Node.Only != "" {
 		return nil
 	}
 	drivers := ch.possibleDrivers()

@@ -156,10 +156,8 @@ func (ch deletedFileCheck) editsPreventingDeletion(file string) (all []candidate
 	// That snapshot still has the file, but lacks the changes that the search has simulated since.
 	snap.Source, snap.Config, snap.Machine = ch.Node.Source, ch.Node.Config, ch.Node.Machine
 	withFile := newChecker(ch.derived(&snap))
-	if withFile.simulateStart() == nil {
-		return nil
-	}
-	withFile.Plan = nil // ckpt fix has to be planned again for the changed node
+	withFile.simulateStart() // it cannot fail, because this release and machine have been simulated already
+	withFile.Plan = nil      // ckpt fix has to be planned again for the changed node
 	for _, p := range decisiveProblems(withFile.startProblems()) {
 		if p.File == file {
 			all = append(all, withFile.candidatesFor(p)...)

@@ -102,9 +102,6 @@ func gatesHeadline(gates []problem.Problem) string {
 // gatesCause returns the cause for unknown feature gates: they are misspelt, were removed, or are too new. It is "" for
 // gates that the kubelet knows, or if the cause is not the same for all.
 func gatesCause(gates []problem.Problem) string {
-	if gates[0].Cause != problem.GateUnknown {
-		return ""
-	}
 	// Gates have the same cause if they resemble the same name, and have the same history. Either all were removed, no matter
 	// when, or all were added in the same release.
 	first, count := gates[0].Gate, len(gates)

@@ -170,9 +170,6 @@ func (ch checker) repairOf(p problem.Problem) *remedy.Change {
 	} else { // look for a change that drops the entries of pods that are gone
 		change = findFirst(ch.Plan.Changes, func(c remedy.Change) bool { return remedy.Frees(&c) })
 	}
-	if change == nil {
-		return nil
-	}
 	// The same problem has the same code and file. Without a file, the cause has to tell problems apart.
 	isSame := func(other problem.Problem) bool {
 		return other.Code == p.Code && other.File == p.File && (hasFile || other.Cause == p.Cause)
