@@ -14,3 +14,10 @@ func TestLossOnceStartedNamesARejectionOnce(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestLossOnceStartedNeedsNoCause(t *testing.T) {
+	p := Problem{headline: "ignores the claims of prod/db"}
+	if got, want := p.lossOnceStarted(), "once it starts, the kubelet ignores the claims of prod/db"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
