@@ -95,14 +95,12 @@ func (ch badFileCheck) describeDamage(p problem.Problem) Problem {
 	return d
 }
 
-// mergeDamagedFiles returns the problems with one for all files that are damaged in the same way.
+// mergeDamagedFiles gives files that are damaged in the same way one headline. Their rows are then equal, and an answer
+// prints equal rows once.
 func mergeDamagedFiles(all []Problem) (merged []Problem) {
 	for _, p := range all {
 		isAlike := func(other Problem) bool {
 			return p.damage != condition{} && other.damage == p.damage && other.cause == p.cause && other.Stops == p.Stops
-		}
-		if slices.ContainsFunc(merged, isAlike) {
-			continue
 		}
 		if alike := filter(all, isAlike); len(alike) > 1 {
 			p.headline = words.And(collections.MapSlice(alike, func(p Problem) string { return p.File })...) + " " + p.damage.many

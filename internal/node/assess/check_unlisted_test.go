@@ -80,7 +80,7 @@ func TestPodsThatReturnWithoutTheDeviceFile(t *testing.T) {
 		return func(n *node.Snapshot) { n.PluginSockets = s }
 	}
 	wantCheckedNodes(t, []checkedNode{
-		{title: "the file is intact", tree: afterBoot(func(*fakenode.Node) {}), seen: sockets(startup.SocketsFound),
+		{title: "the file is intact", tree: afterBoot(func(*fakenode.Node) {}), seen: sockets(startup.SocketsUnknown),
 			outcome: Good, omits: []string{"get no devices"}},
 		{title: "the file can be restored",
 			tree: afterBoot(func(n *fakenode.Node) {
