@@ -67,3 +67,10 @@ func TestArchiveBesideAStateFileIsNotUnpacked(t *testing.T) {
 	setContent(t, fakenode.CPUFile, contentOf(t, dir+fakenode.CPUFile))
 	says(t, "verify node.tar.gz "+fakenode.CPUFile, exitUndecided, "check the archive on its own: ckpt verify node.tar.gz")
 }
+
+// The pods of this real node request exactly its 23 allocatable CPUs, and its kubelet admitted them all again. One is a Job, of
+// whose two containers one has ended.
+func TestEndedContainerOfAJobIsNoOverhead(t *testing.T) {
+	says(t, "verify testdata/half-done-job.tar.gz", exitBad, "reservedMemory has changed", "ckpt fix")
+	saysNot(t, "verify testdata/half-done-job.tar.gz", "25 CPUs")
+}

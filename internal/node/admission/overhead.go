@@ -21,6 +21,12 @@ func (k *Kubelet) knownOverhead(r *resident) amounts {
 	if r.Observed == nil || !r.IsAllocated() {
 		return nil
 	}
+	// A container that has ended looks like an init container. In a Job it may be an app container, whose request still counts.
+	asApps := r.withContainers(func(c *container) { c.role = inventory.App }).specs[0].totalRequests()
+	explainsCPU := r.Observed.MinMilliCPU <= asApps[cpu] && asApps[cpu] <= r.Observed.MaxMilliCPU
+	if explainsCPU && inventory.ClampAmount(r.Observed.Memory) <= asApps[memory] {
+		return nil
+	}
 	recorded := k.boundsFromSpecs(r).most
 	return amounts{
 		cpu:    max(0, r.Observed.MinMilliCPU-recorded[cpu]),

@@ -34,7 +34,7 @@ func (out *solution) adviseFix(t *trial) []Action {
 		out.notes = append(out.notes, note{tryFirst, []Action{withList.step()}})
 		return []Action{fix}
 	}
-	if out.costs != nil { // they are those of the alternative
+	if out.doubtAfterFix == nil && out.costs != nil { // these are losses of the alternative
 		out.costs = []string{"ckpt needs the list of pods to rule out this risk: " + strings.Join(out.costs, "; ")}
 	}
 	out.notes = append(out.notes, note{"to accept the risk instead", []Action{fix}})
