@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"path"
-	"regexp"
 	"strings"
-	"sync"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/sniff"
@@ -14,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/state/statefile"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -83,12 +82,11 @@ func unpackCommand(program, name string) string {
 	return "mkdir unpacked && " + program + " -dc < " + termtext.ShellPath(name) + " > " + termtext.ShellPath("unpacked/"+base)
 }
 
-var archiveName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\.(tar\.\w+|tgz|txz|tzst|tbz2?)$`) })
-
-// configKind matches the field "kind" of a kubelet configuration, in YAML or JSON.
-var configKind = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?m)(^kind|"kind")\s*:\s*["']?KubeletConfiguration\b`)
-})
+var (
+	archiveName = lazyregexp.New(`\.(tar\.\w+|tgz|txz|tzst|tbz2?)$`)
+	// configKind matches the field "kind" of a kubelet configuration, in YAML or JSON.
+	configKind = lazyregexp.New(`(?m)(^kind|"kind")\s*:\s*["']?KubeletConfiguration\b`)
+)
 
 // recogniseOtherPrograms checks whether blob is the checkpoint of a DRA driver, or was written with the library type
 // checkpoint.State. A file can be both. If it is either, the findings from reading it as a kubelet's file are dropped.

@@ -21,7 +21,7 @@ func (p *Page) wrap(text string, indent int) []string {
 	var lines []string
 	line, lineWidth := "", 0
 	list := splitWords(text)
-	if at := commandStart.FindStringSubmatchIndex(text); at != nil { // a command ends its sentence, and is pasted in one piece
+	if at := commandStart().FindStringSubmatchIndex(text); at != nil { // a command ends its sentence, and is pasted in one piece
 		start := max(at[2], at[4])
 		list = append(splitWords(text[:start]), text[start:])
 	}

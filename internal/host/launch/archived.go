@@ -22,10 +22,10 @@ const ownText = "a drop-in of the kubelet's container, kubelet.service, the init
 // Sanitise makes r safe to use although it was read from an archive, which may come from anybody. It replaces stored
 // advice by ckpt's own wording, and checks or masks the names and paths that advice may quote.
 func (r *Result) Sanitise() {
-	if r.Service != "" && !serviceName.MatchString(r.Service) {
+	if r.Service != "" && !serviceName().MatchString(r.Service) {
 		r.Service = kubeletService
 	}
-	if !versionText.MatchString(r.Version) {
+	if !versionText().MatchString(r.Version) {
 		r.Version = ""
 	}
 	if r.ManualStop != "" {

@@ -90,12 +90,12 @@ var kubeletName = lazyregexp.New(`^\.?kubelet([-_.]?v?\d.*|[-_.](bin|orig|real|w
 // IsKubeletBinary reports whether exe, the target of the link /proc/PID/exe, is named like a kubelet. It ignores the suffix
 // " (deleted)", which the kernel adds if the file has been replaced since the process started.
 func IsKubeletBinary(exe string) bool {
-	return kubeletName.MatchString(path.Base(strings.TrimSuffix(exe, " (deleted)")))
+	return kubeletName().MatchString(path.Base(strings.TrimSuffix(exe, " (deleted)")))
 }
 
 // startsKubelet reports whether c runs a program named like a kubelet binary, other than with --version.
 func startsKubelet(c command) bool {
-	return kubeletName.MatchString(c.baseName()) && !c.hasArg("--version")
+	return kubeletName().MatchString(c.baseName()) && !c.hasArg("--version")
 }
 
 // readKubelet takes the kubelet's arguments from c, and its version from the binary that c runs.

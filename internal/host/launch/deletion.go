@@ -96,7 +96,7 @@ func removedOperands(c command) (operands []word, removesDirectories bool) {
 	// shell.Doubt is not a real argument. It only marks a command in a script that ckpt does not fully understand.
 	operands = slices.DeleteFunc(slices.Clone(c.argv[1:]), func(w word) bool { return w.Text == shell.Doubt })
 	if c.baseName() != "mv" {
-		isRecursive := slices.ContainsFunc(operands, func(w word) bool { return recursiveFlag.MatchString(w.Text) })
+		isRecursive := slices.ContainsFunc(operands, func(w word) bool { return recursiveFlag().MatchString(w.Text) })
 		return operands, isRecursive
 	}
 	return withoutDestination(operands), true
@@ -113,9 +113,9 @@ var (
 func withoutDestination(args []word) []word {
 	for i, arg := range args {
 		switch {
-		case targetFlagWithValue.MatchString(arg.Text): // one word, as in -tDIR or --target-directory=DIR
+		case targetFlagWithValue().MatchString(arg.Text): // one word, as in -tDIR or --target-directory=DIR
 			return slices.Concat(args[:i], args[i+1:])
-		case targetFlag.MatchString(arg.Text) && i+1 < len(args): // two words, as in -t DIR
+		case targetFlag().MatchString(arg.Text) && i+1 < len(args): // two words, as in -t DIR
 			return slices.Concat(args[:i], args[i+2:])
 		}
 	}

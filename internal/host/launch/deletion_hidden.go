@@ -22,7 +22,7 @@ var (
 // hasDeletingWord reports whether any of the words has a command or a function that deletes or moves files.
 func hasDeletingWord(words []word) bool {
 	return slices.ContainsFunc(words, func(w word) bool {
-		return deletingCommand.MatchString(w.Text) || deletingCall.MatchString(w.Text)
+		return deletingCommand().MatchString(w.Text) || deletingCall().MatchString(w.Text)
 	})
 }
 
@@ -49,7 +49,7 @@ func (l *launch) unfollowedScript(c command) word {
 	if c.program() == noOpCommand { // it runs no file; any text is in its own arguments
 		return word{}
 	}
-	if !interpreter.MatchString(c.baseName()) {
+	if !interpreter().MatchString(c.baseName()) {
 		file := l.lookPath(c)
 		return word{Text: l.host.Script(file), File: file}
 	}
@@ -71,10 +71,10 @@ var notAboutFiles = []string{"crictl", "ctr", "docker", "nerdctl", "podman", "rk
 // That holds if file is one of the system's standard tools, or a sourced library, most of whose functions never run. It
 // also holds for a command such as "docker rm", which does not remove files. It never holds for a script that names a state file.
 func (l *launch) isUnrelatedDeletion(c command, file string) bool {
-	if stateFileName.MatchString(l.unfollowedScript(c).Text) {
+	if stateFileName().MatchString(l.unfollowedScript(c).Text) {
 		return false
 	}
-	if standardTool.MatchString(file) || slices.Contains(l.sourced, file) {
+	if standardTool().MatchString(file) || slices.Contains(l.sourced, file) {
 		return true
 	}
 	isUnevaluatedText := c.program() == noOpCommand // see skippedCommands
@@ -92,7 +92,7 @@ func mentionsState(commands []command, dir string) bool {
 	for _, c := range commands {
 		for _, w := range c.argv {
 			namesDir := strings.HasSuffix(strings.TrimSuffix(w.Text, "/"), dir) || strings.Contains(w.Text, dir+"/*")
-			if namesDir || stateFileName.MatchString(w.Text) {
+			if namesDir || stateFileName().MatchString(w.Text) {
 				return true
 			}
 		}

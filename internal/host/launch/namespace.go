@@ -25,7 +25,7 @@ func (p *process) inOtherNamespace(h Host, kind string) bool {
 func (p *process) belongsToOtherNode(h Host) bool {
 	status, _ := h.Read(p.dir + "/status")
 	// nestedPID matches if the line NSpid shows that the process also has an ID in a second PID namespace.
-	if nestedPID.Match(status) || p.inOtherNamespace(h, "pid") {
+	if nestedPID().Match(status) || p.inOtherNamespace(h, "pid") {
 		return true
 	}
 	if p.embedded { // the kubelet runs inside a program such as k3s, whose arguments do not show the state directory

@@ -59,8 +59,8 @@ func readKubeletProcess(h Host, dir string) (p process, isKubelet bool) {
 	if err != nil {
 		name = path.Base(h.Link(dir + "/exe"))
 	}
-	embedded := embedsKubelet.MatchString(name)
-	if !embedded && !kubeletName.MatchString(name) {
+	embedded := embedsKubelet().MatchString(name)
+	if !embedded && !kubeletName().MatchString(name) {
 		return process{}, false
 	}
 	cmdline, _ := h.Read(dir + "/cmdline")
@@ -73,7 +73,7 @@ func readKubeletProcess(h Host, dir string) (p process, isKubelet bool) {
 		return process{}, false
 	}
 	cgroup, _ := h.Read(dir + "/cgroup")
-	if m := cgroupService.FindSubmatch(cgroup); m != nil {
+	if m := cgroupService().FindSubmatch(cgroup); m != nil {
 		p.service = string(m[1])
 	}
 	p.inContainer = p.inOtherNamespace(h, "mnt") || p.hasOwnRoot(h)
@@ -249,7 +249,7 @@ func (p *process) readStartAfterBoot(h Host) (afterBoot time.Duration, known boo
 // readBootTime returns when the node was booted, and reports whether /proc/stat shows that.
 func readBootTime(h Host) (booted time.Time, known bool) {
 	stat, _ := h.Read("/proc/stat")
-	m := bootTime.FindSubmatch(stat)
+	m := bootTime().FindSubmatch(stat)
 	if m == nil {
 		return time.Time{}, false
 	}

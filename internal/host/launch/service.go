@@ -58,7 +58,7 @@ func (l launch) chooseService(running []process) (*launch, *process) {
 		l.addGap(err.File, err)
 	}
 	l.Gaps = slices.Clip(l.Gaps) // each candidate is a copy of l, and must not append to a shared array
-	candidates := l.systemdServices(units, running, mayLaunch.MatchString)
+	candidates := l.systemdServices(units, running, mayLaunch().MatchString)
 	if len(candidates) == 0 && l.host.Exists(node.StateDir) {
 		// The directory suggests that the node has a kubelet. Its service may have an unusual name, so try all enabled services.
 		candidates = l.systemdServices(units, running, units.Enabled)
@@ -101,7 +101,7 @@ func processOf(service string, running []process) *process {
 func (l launch) systemdServices(units *systemd.Units, running []process, wanted func(name string) bool) (all []candidate) {
 	for _, name := range servicesToExamine(units, running, wanted) {
 		c := candidate{launch: l.fromUnit(units.Load(name)), name: name, rank: installed}
-		isKubeletService := c.startsKubelet || mustLaunch.MatchString(name)
+		isKubeletService := c.startsKubelet || mustLaunch().MatchString(name)
 		hasKubeletProcess := slices.ContainsFunc(running, func(p process) bool { return p.service == name })
 		if !isKubeletService {
 			if !hasKubeletProcess {
@@ -188,7 +188,7 @@ func (l *launch) examineHook(hook, start systemd.Command) {
 	commands := l.unwrapCommand(l.unitCommand(hook))
 	l.findDeletions(commands)
 	// A copy of a node normally lacks the standard tools. Any other missing program may be a script that deletes state files.
-	isCustomProgram := path.IsAbs(hook.Program) && !standardTool.MatchString(hook.Program)
+	isCustomProgram := path.IsAbs(hook.Program) && !standardTool().MatchString(hook.Program)
 	if l.partialCopy && isCustomProgram && !l.host.Exists(hook.Program) {
 		l.Omitted = append(l.Omitted, hook.Program)
 	}
@@ -274,13 +274,13 @@ func configMentionsPolicy(h Host) bool {
 // Only scripts whose names match mayLaunch are examined, and at most maxServices of them.
 func (l launch) openRCServices() (all []candidate) {
 	names, _ := l.host.Names("/etc/init.d")
-	names = slices.DeleteFunc(names, func(name string) bool { return !mayLaunch.MatchString(name) })
+	names = slices.DeleteFunc(names, func(name string) bool { return !mayLaunch().MatchString(name) })
 	for _, name := range names[:min(len(names), maxServices)] {
 		c := candidate{launch: l.fromOpenRC(name), name: name, rank: installed}
 		if l.host.Exists("/etc/runlevels/default/" + name) {
 			c.rank = enabled
 		}
-		if c.startsKubelet || mustLaunch.MatchString(name) {
+		if c.startsKubelet || mustLaunch().MatchString(name) {
 			all = append(all, c)
 		}
 	}
@@ -299,7 +299,7 @@ func (l launch) fromOpenRC(name string) *launch {
 	scriptFile, settingsFile := "/etc/init.d/"+name, "/etc/conf.d/"+name
 	l.Origin, l.ManualStop = node.FromService, manualStop
 	script := l.readRequired(scriptFile)
-	if interpreterOf(script) != "openrc-run" || customStartFunction.MatchString(script) {
+	if interpreterOf(script) != "openrc-run" || customStartFunction().MatchString(script) {
 		l.addNotUnderstoodGap(scriptFile, fmt.Errorf("ckpt cannot work out how %s starts a kubelet", scriptFile))
 		return &l
 	}

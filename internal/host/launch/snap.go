@@ -46,7 +46,7 @@ func (l *launch) readSnap(c command) {
 	meta, _ := l.host.Read(mount + "/meta/snap.yaml")
 	l.readVersion(mount + "/" + app.binary)
 	if l.Version == "" {
-		if m := snapVersion.FindSubmatch(meta); m != nil {
+		if m := snapVersion().FindSubmatch(meta); m != nil {
 			l.Version = string(m[1])
 		}
 	}

@@ -29,7 +29,7 @@ var (
 // IsVendorBuild reports whether a version is that of a vendor's build, which may have flags and feature gates of its own.
 // Every version counts as such unless it is empty, is a plain upstream version, or has the suffix of k3s, RKE2 or k0s.
 func IsVendorBuild(version string) bool {
-	return version != "" && !plainVersion.MatchString(version) && !bundledVersion.MatchString(version)
+	return version != "" && !plainVersion().MatchString(version) && !bundledVersion().MatchString(version)
 }
 
 // ScanVersion returns the Kubernetes version that is linked into a binary, or "" if there is none. Of several version
@@ -44,7 +44,7 @@ func ScanVersion(binary io.Reader) string {
 		n, err := io.ReadFull(binary, buf[kept:])
 		chunk := buf[:kept+n]
 		for version := range versionsIn(chunk) {
-			if bundledVersion.Match(version) {
+			if bundledVersion().Match(version) {
 				return string(version)
 			}
 			if first == "" {
@@ -77,7 +77,7 @@ func versionsIn(chunk []byte) iter.Seq[[]byte] {
 			if candidate[0] != 0 {         // this test is much cheaper than the regular expression
 				continue
 			}
-			m := linkedVersion.FindSubmatch(candidate[:min(len(candidate), maxVersionSize)])
+			m := linkedVersion().FindSubmatch(candidate[:min(len(candidate), maxVersionSize)])
 			if m != nil && !yield(m[1]) {
 				return
 			}
@@ -111,7 +111,7 @@ func (l *launch) readVersion(file string) {
 // an upgrade the unpacked kubelet is still the old one.
 func (l *launch) readBundledVersion(program, unpacked string) {
 	l.readVersion(program)
-	if bundledVersion.MatchString(l.Version) {
+	if bundledVersion().MatchString(l.Version) {
 		return
 	}
 	// A version without a suffix such as +k3s1 may be that of another component. It has to be discarded first, because
@@ -165,7 +165,7 @@ func noBinaryError(origin node.Origin) error {
 func packagedVersion(h Host) string {
 	for _, list := range []string{"/installed-debs", "/installed-rpms"} {
 		blob, _ := h.Read(list)
-		if m := packagedKubelet.FindSubmatch(blob); m != nil {
+		if m := packagedKubelet().FindSubmatch(blob); m != nil {
 			return "v" + string(m[1])
 		}
 	}

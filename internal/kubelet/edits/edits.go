@@ -45,7 +45,7 @@ func (f File) Cause(e kubelet.Explanation) string {
 	}
 	text := e.Text
 	for _, change := range append([]kubelet.Change{{Path: e.Path}}, e.Also...) {
-		if numaField.MatchString(change.Path) {
+		if numaField().MatchString(change.Path) {
 			text = strings.Replace(text, change.Path, f.subject(change.Path), 1)
 		}
 	}

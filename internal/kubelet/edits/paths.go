@@ -22,11 +22,11 @@ func (f File) subject(path string) string {
 	if at := splitPodPath(path); at != nil && f.Kind != kubelet.DRA { // the entries of that file are claims
 		return "the " + f.fieldOfEntry(at.field) + " of " + f.owner(at)
 	}
-	if m := numaAmount.FindStringSubmatch(path); m != nil {
+	if m := numaAmount().FindStringSubmatch(path); m != nil {
 		numaNode, resource, amount := m[1], m[2], m[3]
 		return "the " + amount + " " + resource + " of NUMA node " + numaNode
 	}
-	if m := numaField.FindStringSubmatch(path); m != nil {
+	if m := numaField().FindStringSubmatch(path); m != nil {
 		numaNode, field := m[1], m[2]
 		return "the field " + field + " of NUMA node " + numaNode
 	}
@@ -38,7 +38,7 @@ func (f File) subject(path string) string {
 
 // fieldOfEntry names a field within the entry of a pod or container.
 func (f File) fieldOfEntry(field string) string {
-	if m := requestOrLimit.FindStringSubmatch(field); m != nil {
+	if m := requestOrLimit().FindStringSubmatch(field); m != nil {
 		return m[2] + " " + m[1] // such as "cpu request"
 	}
 	switch {
@@ -78,7 +78,7 @@ type podPath struct{ uid, container, field string }
 
 // splitPodPath parses a path such as entries["UID"]["worker"]. It returns nil if the path is not about a pod.
 func splitPodPath(path string) *podPath {
-	m := podField.FindStringSubmatch(path)
+	m := podField().FindStringSubmatch(path)
 	if m == nil {
 		return nil
 	}

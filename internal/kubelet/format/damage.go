@@ -50,7 +50,7 @@ var fileEnd = lazyregexp.New(`"(dataC|c|C)hecksum"\s*:\s*[0-9]+\s*}\s*$`)
 
 // EndsWithChecksum reports whether blob ends as a complete state file does. Nothing was then cut off, even if a bracket is
 // still open.
-func EndsWithChecksum(blob []byte) bool { return fileEnd.Match(blob) }
+func EndsWithChecksum(blob []byte) bool { return fileEnd().Match(blob) }
 
 // typeDamage describes valid JSON whose types do not fit r's version.
 func (r *reading[S]) typeDamage() *Damage {

@@ -133,10 +133,10 @@ func (r *record) isUsedAsStatus(m match) bool {
 	case !endsInValue && letterFollows: // the match is only the start of a longer word
 		return false
 	}
-	return r.isPastedAlone(m) || beforeStatus.Match(r.text[:from])
+	return r.isPastedAlone(m) || beforeStatus().Match(r.text[:from])
 }
 
 var notLetters = lazyregexp.New(`[^A-Za-z]+`)
 
 // onlyLetters returns the ASCII letters of text, in their original case.
-func onlyLetters(text string) string { return notLetters.ReplaceAllString(text, "") }
+func onlyLetters(text string) string { return notLetters().ReplaceAllString(text, "") }

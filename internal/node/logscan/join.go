@@ -97,7 +97,7 @@ func (j *joiner) startRecord(prefix, text []byte, severity byte, lineNumber int)
 	r.severity = severity
 	r.afterEmptyLine = j.afterEmptyLine
 	r.prefix = append(r.prefix[:0], prefix...)
-	r.isPrompt = severity == noSeverity && promptLine.Match(head(text))
+	r.isPrompt = severity == noSeverity && promptLine().Match(head(text))
 }
 
 // finish completes the record that is being read, if there is one, and passes it to j.visit.
@@ -123,19 +123,19 @@ func (j *joiner) isContinuedBy(prefix, text []byte) bool {
 		return false
 	case isBlank(text):
 		return true
-	case current.isPrompt, promptLine.Match(head(text)): // a typed command is a record by itself
+	case current.isPrompt, promptLine().Match(head(text)): // a typed command is a record by itself
 		return false
 	case isSeparated: // only a long value of klog or a stack trace goes on after an empty line
 		isInLongValue := indentOf(text) > 0 && j.hasLongValue()
 		return isInLongValue || bytes.HasPrefix(text, []byte("goroutine "))
 	case isLogEntry && len(prefix) == 0 && endsInQuotes(j.raw): // the entry was wrapped within a quoted value
 		return true
-	case logLine.Match(head(text)), kubectlLine.Match(head(text)): // the line visibly starts something new
+	case logLine().Match(head(text)), kubectlLine().Match(head(text)): // the line visibly starts something new
 		return false
 	case !isLogEntry: // in kubectl's output, only a line with an error can go on
-		return !faultlessLine.Match(head(j.raw))
+		return !faultlessLine().Match(head(j.raw))
 	case bytes.Contains(j.raw, []byte(` pod="`)): // the entry names a pod, so only its own further fields may join it
-		return moreFields.Match(text)
+		return moreFields().Match(text)
 	}
 	return true
 }

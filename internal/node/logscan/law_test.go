@@ -64,7 +64,7 @@ func eachLine(lines []string, change func(string) string) (changed []string) {
 func onHost(host, name string, lines []string) []string {
 	program, _, _ := strings.Cut(name, "-")
 	return eachLine(lines, func(line string) string {
-		line = line[len(journalPrefix.FindString(line)):]
+		line = line[len(journalPrefix().FindString(line)):]
 		return fmt.Sprintf("Dec 26 11:00:00 %s %s[9]: %s", host, program, line)
 	})
 }

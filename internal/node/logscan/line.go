@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"time"
 
@@ -62,7 +63,7 @@ func (s *lineSplitter) nextPiece(data []byte, atEOF bool) (advance int, piece []
 		s.inArray = bytes.HasPrefix(piece, []byte(`[{"`))
 	}
 	if s.inArray {
-		if separator := nextElement.FindIndex(piece); separator != nil {
+		if separator := nextElement().FindIndex(piece); separator != nil {
 			piece = piece[:separator[0]+len("},")]
 		}
 	}
@@ -76,13 +77,13 @@ var colourCode = lazyregexp.New(`\x1b\[[0-?]*[ -/]*[@-~]`)
 // added. It also removes terminal colours.
 func splitLine(line []byte) (prefix, text []byte) {
 	if bytes.IndexByte(line, '\x1b') >= 0 {
-		line = colourCode.ReplaceAll(line, nil)
+		line = colourCode().ReplaceAll(line, nil)
 	}
 	exportPrefix, text := fromExport(line)
 	// The program's own text begins at klog's header, or else after the journal's prefix.
 	textStart := findKlogHeader(text)
 	if textStart < 0 {
-		textStart = len(journalPrefix.Find(head(text)))
+		textStart = len(journalPrefix().Find(head(text)))
 	}
 	return append(exportPrefix, text[:textStart]...), text[textStart:]
 }
@@ -121,7 +122,7 @@ func fromJSON(line []byte) (prefix, text []byte) {
 	if row.Micros > 0 {
 		prefix = time.UnixMicro(row.Micros).UTC().AppendFormat(nil, time.RFC3339)
 	}
-	host := cmp.Or(firstGroup(hostField, object), unnamed)
+	host := cmp.Or(firstGroup(hostField(), object), unnamed)
 	program := cmp.Or(row.Program, unnamed)
 	return fmt.Appendf(prefix, " %s %s[0]: ", host, program), text
 }
@@ -135,7 +136,7 @@ func fromCSV(line []byte) (prefix, text []byte) {
 	if !quoteOpensField {
 		return nil, line
 	}
-	if looksLikeLog := findKlogHeader(line) >= 0 || anyTime.Match(head(line)); !looksLikeLog {
+	if looksLikeLog := findKlogHeader(line) >= 0 || anyTime().Match(head(line)); !looksLikeLog {
 		return nil, line
 	}
 	row := string(line)
@@ -177,7 +178,7 @@ var klogStamp = lazyregexp.New(`^[IWEF]\d{4} \d\d:\d\d:\d\d`)
 func findKlogHeader(line []byte) int {
 	const firstColon, secondColon = len("I0303 09"), len("I0303 09:00")
 	for i := range len(line) - (secondColon + 1) {
-		if line[i+firstColon] == ':' && line[i+secondColon] == ':' && klogStamp.Match(line[i:]) {
+		if line[i+firstColon] == ':' && line[i+secondColon] == ':' && klogStamp().Match(line[i:]) {
 			return i
 		}
 	}
@@ -191,7 +192,7 @@ func head(text []byte) []byte {
 }
 
 // firstGroup returns the first group of a pattern in a text, or "".
-func firstGroup(pattern *lazyregexp.Regexp, text []byte) string {
+func firstGroup(pattern *regexp.Regexp, text []byte) string {
 	if m := pattern.FindSubmatch(text); m != nil {
 		return string(m[1])
 	}

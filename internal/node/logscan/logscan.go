@@ -136,7 +136,7 @@ var (
 func (s *scanner) add(r *record) {
 	if r.severity == noSeverity { // it may be kubectl's or journalctl's own output
 		s.subject.follow(r)
-		s.NoEntries = s.NoEntries || noEntries.Match(r.text)
+		s.NoEntries = s.NoEntries || noEntries().Match(r.text)
 	}
 	if !s.IsLog {
 		s.IsLog = s.NoEntries || r.looksLikeLog()
@@ -165,7 +165,7 @@ func (s *scanner) add(r *record) {
 
 // looksLikeLog reports whether the record has the form in which a log or kubectl prints its lines.
 func (r *record) looksLikeLog() bool {
-	return r.severity != noSeverity || len(r.prefix) > 0 || logOrKubectl.Match(r.text)
+	return r.severity != noSeverity || len(r.prefix) > 0 || logOrKubectl().Match(r.text)
 }
 
 // podOf returns the pod that a record is about: the one that it names, or else the one that kubectl is describing at
@@ -198,7 +198,7 @@ func (r *record) showsPodStart() bool {
 	if r.hasWords("observedpodstartupduration") || r.hasWords("typecontainerstarted") {
 		return true
 	}
-	return r.severity == noSeverity && startedEvent.Match(head(r.text))
+	return r.severity == noSeverity && startedEvent().Match(head(r.text))
 }
 
 // addMessage records m, a known message in the record r, as a finding. who is the program that wrote the record.
@@ -232,11 +232,11 @@ var (
 // If the denial is certainly about a resize, f is replaced by a harmless finding. If it may be about either, the effect
 // of f becomes MayReject.
 func (s *scanner) classifyDenial(r *record, f *Finding) {
-	saysResize := resizeSign.Match(r.text)
+	saysResize := resizeSign().Match(r.text)
 	saysNewPod := r.hasWords("operationadd")
 	isAmbiguous := !saysNewPod && (r.hasWords("podadmissiondenied") || r.hasWords("predicatefailedonpod"))
 	isRepeated := false
-	if uid := firstGroup(podUID, r.text); isAmbiguous && uid != "" {
+	if uid := firstGroup(podUID(), r.text); isAmbiguous && uid != "" {
 		// Record the denial, and give f the time of the pod's newest denial. If f turns out to be about a resize,
 		// keepUndecidedPods later drops the pod's denials that are not newer than f. With the newest time, it drops all of
 		// them, even if the log has its newest line first.
@@ -252,7 +252,7 @@ func (s *scanner) classifyDenial(r *record, f *Finding) {
 // addDenial records that the kubelet process that wrote r denied the pod with this UID at place. It returns the newest
 // known denial of that pod by that process. isRepeated is set if the denial that was recorded before has another time.
 func (s *scanner) addDenial(r *record, uid string, place Place) (newest Place, isRepeated bool) {
-	processAndPod := firstGroup(klogProcess, head(r.text)) + uid
+	processAndPod := firstGroup(klogProcess(), head(r.text)) + uid
 	recorded := s.denials.latest(processAndPod, place)
 	// Compare in both directions, because a log may be sorted either way. Two lines with the same time are one denial.
 	isRepeated = place.isAfter(recorded) || recorded.isAfter(place)
@@ -279,7 +279,7 @@ func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 	mayBeSupervisor := who != kubectl // such as systemd
 	switch {
 	case mayBeSupervisor && r.saysKubeletExited():
-		f.Quote = shorten(string(exitNotice.Find(r.text)), maxQuote)
+		f.Quote = shorten(string(exitNotice().Find(r.text)), maxQuote)
 		if !r.hasWords("failedatstep") { // only systemd's "Failed at step" gives a reason
 			f.Entry = &message.NoReason
 		}
@@ -301,15 +301,15 @@ func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 }
 
 // saysKubeletExited reports whether the record is a notice from systemd or another supervisor that the kubelet has ended.
-func (r *record) saysKubeletExited() bool { return r.hasWords("kubelet") && exitNotice.Match(r.text) }
+func (r *record) saysKubeletExited() bool { return r.hasWords("kubelet") && exitNotice().Match(r.text) }
 
 // saysUnitFailed reports whether systemd says in the record that the kubelet's unit has failed or waits to be restarted.
 func (r *record) saysUnitFailed() bool { return r.hasWords("kubeletservice") && r.unitFailure() != "" }
 
 // fatalError returns the text of a record that is a fatal error, without klog's header before it or a stack trace after it.
 func (r *record) fatalError() string {
-	groups := fatalText.FindStringSubmatch(string(r.text)) // never nil, because the pattern matches any text
-	afterKlogHeader, withoutHeader := groups[1], groups[2] // at most one is set
+	groups := fatalText().FindStringSubmatch(string(r.text)) // never nil, because the pattern matches any text
+	afterKlogHeader, withoutHeader := groups[1], groups[2]   // at most one is set
 	return afterKlogHeader + withoutHeader
 }
 

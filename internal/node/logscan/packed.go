@@ -28,7 +28,7 @@ func isPacked(line []byte) bool {
 	}
 	isLogrusEntry := bytes.HasSuffix(beforeString, []byte("=")) // as in time="…"
 	isJSONEntry := bytes.Contains(line, []byte(`"msg":`)) && bytes.Contains(line, []byte(`"ts":`))
-	return !isLogrusEntry && !isJSONEntry && packedEntry.Match(line)
+	return !isLogrusEntry && !isJSONEntry && packedEntry().Match(line)
 }
 
 // An unpacker splits packed lines into the lines within them, and passes other lines on unchanged.

@@ -65,7 +65,7 @@ func (r *record) place() Place {
 		// origin of its own, so that its time is never compared with that of a line from another host.
 		p.origin = strconv.Itoa(r.line)
 	default:
-		prefixWithoutTimes := anyTime.ReplaceAll(head(r.prefix), nil)
+		prefixWithoutTimes := anyTime().ReplaceAll(head(r.prefix), nil)
 		p.origin = string(bytes.TrimSpace(prefixWithoutTimes))
 	}
 	return p
@@ -79,12 +79,12 @@ func (r *record) place() Place {
 // Place.Time, which is shown to the user, comes from the same source. The exception is a klog header: it has no year or time
 // zone, and is shown only if the prefix has no time.
 func (r *record) loggedAt() Place {
-	inPrefix := string(anyTime.Find(r.prefix))
+	inPrefix := string(anyTime().Find(r.prefix))
 	var prefixAt time.Time
 	if inPrefix != "" {
 		prefixAt = parseTime(inPrefix)
 	}
-	if at, err := time.Parse("0102 15:04:05", firstGroup(klogTime, r.text)); err == nil {
+	if at, err := time.Parse("0102 15:04:05", firstGroup(klogTime(), r.text)); err == nil {
 		shown := inPrefix
 		if shown == "" {
 			shown = at.Format("Jan 02 15:04:05")
@@ -94,19 +94,19 @@ func (r *record) loggedAt() Place {
 		}
 		return Place{Time: shown, at: at, source: fromKlogHeader, prefixAt: prefixAt}
 	}
-	if digits := firstGroup(jsonTime, head(r.text)); digits != "" {
+	if digits := firstGroup(jsonTime(), head(r.text)); digits != "" {
 		at := parseUnixTime(digits)
 		return Place{Time: at.Format(time.RFC3339), at: at, source: fromJSONField, prefixAt: prefixAt}
 	}
 	// kubectl prints only the age of an event. Counting back from an invented moment makes two ages comparable.
-	if groups := eventAge.FindStringSubmatch(string(head(r.text))); groups != nil {
+	if groups := eventAge().FindStringSubmatch(string(head(r.text))); groups != nil {
 		age := groups[1] + groups[2] // as kubectl get or kubectl describe places it; only one is set
 		return Place{Time: age + " ago", at: listingTime.Add(-parseAge(age)), source: fromEventAge, prefixAt: prefixAt}
 	}
 	if inPrefix != "" {
 		return Place{Time: inPrefix, at: prefixAt, source: fromPrefix, prefixAt: prefixAt}
 	}
-	inText := string(anyTime.Find(head(r.text)))
+	inText := string(anyTime().Find(head(r.text)))
 	return Place{Time: inText, at: parseTime(inText), source: fromText}
 }
 

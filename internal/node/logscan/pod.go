@@ -1,6 +1,7 @@
 package logscan
 
 import (
+	"regexp"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
@@ -12,7 +13,7 @@ const dnsName = `[a-z0-9][a-z0-9.-]*`
 const maxPodName = 63 + 1 + 253
 
 // podForms are the ways in which a record names its pod.
-var podForms = []*lazyregexp.Regexp{
+var podForms = []func() *regexp.Regexp{
 	lazyregexp.New(`\b(?:pod|object)="(?P<namespace>` + dnsName + `)/(?P<name>` + dnsName + `)"`),                        // klog
 	lazyregexp.New(`"(?:pod|object)":\{"name":"(?P<name>` + dnsName + `)","namespace":"(?P<namespace>` + dnsName + `)"`), // JSON
 	lazyregexp.New(`\b(?P<name>` + dnsName + `)_(?P<namespace>` + dnsName + `)\([0-9a-f-]{32,36}\)`),                     // before 1.21
@@ -26,8 +27,8 @@ func (r *record) pod() string {
 	text := strings.ReplaceAll(string(r.text), "\n", "") // a name may be wrapped
 	for _, form := range podForms {
 		found := ""
-		for _, groups := range form.FindAllStringSubmatchIndex(text, -1) {
-			pod := string(form.ExpandString(nil, "$namespace/$name", text, groups))
+		for _, groups := range form().FindAllStringSubmatchIndex(text, -1) {
+			pod := string(form().ExpandString(nil, "$namespace/$name", text, groups))
 			pod = strings.TrimPrefix(pod, "/") // if there is no namespace
 			if found != "" && pod != found {
 				return ""
@@ -66,7 +67,7 @@ func (s *subject) podOf(r *record) string {
 		return ""
 	}
 	start := head(r.text)
-	if kubectlField.Match(start) || (s.isDescribed && describedEvent.Match(start)) {
+	if kubectlField().Match(start) || (s.isDescribed && describedEvent().Match(start)) {
 		return s.pod
 	}
 	return ""
@@ -77,11 +78,11 @@ func (s *subject) podOf(r *record) string {
 // So does an event that follows an empty line, since it was probably pasted from other output.
 func (s *subject) endsAt(r *record) bool {
 	start := head(r.text)
-	hasNoEvents := firstGroup(eventsHeading, start) != "" // the group is "<none>"
+	hasNoEvents := firstGroup(eventsHeading(), start) != "" // the group is "<none>"
 	if r.isPrompt || hasNoEvents {
 		return true
 	}
-	return r.afterEmptyLine && (s.inEvents || describedEvent.Match(start))
+	return r.afterEmptyLine && (s.inEvents || describedEvent().Match(start))
 }
 
 // nameField matches a name or namespace field in kubectl's output. Its groups are the indentation, the field and the
@@ -96,11 +97,11 @@ func (s *subject) follow(r *record) {
 		*s = subject{}
 	}
 	if s.isDescribed && !s.inEvents {
-		s.inEvents = eventsHeading.Match(r.text)
+		s.inEvents = eventsHeading().Match(r.text)
 	}
 	previousName := s.name
 	s.name = ""
-	groups := nameField.FindStringSubmatch(string(head(r.text)))
+	groups := nameField().FindStringSubmatch(string(head(r.text)))
 	if groups == nil {
 		return
 	}

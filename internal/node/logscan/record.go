@@ -39,7 +39,7 @@ func severityOf(text []byte) byte {
 	if !bytes.Contains(text, []byte("msg")) { // both logrus and JSON have this field
 		return noSeverity
 	}
-	if initial := firstGroup(logrusLevel, head(text)); initial != "" {
+	if initial := firstGroup(logrusLevel(), head(text)); initial != "" {
 		return strings.ToUpper(initial)[0]
 	}
 	if isKubeletJSON := bytes.Contains(head(text), []byte(`"ts":`)); !isKubeletJSON {
@@ -68,7 +68,7 @@ func (r *record) setText(raw []byte) {
 	}
 	hasOpenQuote := endsInQuotes(raw) // before escaped quotes become plain ones
 	if bytes.IndexByte(raw, '\\') >= 0 {
-		raw = escape.ReplaceAllFunc(raw, func(sequence []byte) []byte { return []byte(unescaped.Replace(string(sequence))) })
+		raw = escape().ReplaceAllFunc(raw, func(sequence []byte) []byte { return []byte(unescaped.Replace(string(sequence))) })
 	}
 	r.text = bytes.TrimRight(raw, blanks)
 	r.isTruncated = hasOpenQuote || hasCutMark(r.text)

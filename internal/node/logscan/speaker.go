@@ -53,16 +53,16 @@ var (
 // unitFailure returns the words with which systemd says that the kubelet's unit has failed or waits to be restarted. It
 // returns "" if the record has none.
 func (r *record) unitFailure() string {
-	state := firstGroup(unitState, r.text) // as systemctl status prints it
+	state := firstGroup(unitState(), r.text) // as systemctl status prints it
 	if strings.HasPrefix(state, "Active: failed") || strings.HasPrefix(state, "Active: activating (auto-restart") {
 		return state
 	}
-	return string(failedResult.Find(r.text)) // as the journal has it
+	return string(failedResult().Find(r.text)) // as the journal has it
 }
 
 // process returns the host and the program that the record's prefix names. Each is "" if the prefix does not name it.
 func (r *record) process() (host, program string) {
-	groups := hostAndProgram.FindStringSubmatch(string(r.prefix))
+	groups := hostAndProgram().FindStringSubmatch(string(r.prefix))
 	if groups == nil {
 		return "", ""
 	}
@@ -77,18 +77,18 @@ func (r *record) isRoutine() bool { return r.severity == 'I' || r.severity == 'W
 
 // speaker returns which program wrote the record, and whether the record is the error with which that program ended.
 func (r *record) speaker() (who speaker, isFatal bool) {
-	if r.severity == noSeverity && kubectlLine.Match(head(r.text)) {
+	if r.severity == noSeverity && kubectlLine().Match(head(r.text)) {
 		return kubectl, false
 	}
 	isFatal, hasKubeletWords := r.isFatalError()
 	_, program := r.process()
-	if kubeletProgram.MatchString(program) {
+	if kubeletProgram().MatchString(program) {
 		return kubelet, isFatal
 	}
 	// A program such as k3s contains a kubelet, so its name does not rule the kubelet out.
-	namesOtherProgram := program != "" && !sharedProgram.MatchString(program)
+	namesOtherProgram := program != "" && !sharedProgram().MatchString(program)
 	switch {
-	case !namesOtherProgram && kubeletSource.Match(head(r.text)): // klog's header names a source file of the kubelet
+	case !namesOtherProgram && kubeletSource().Match(head(r.text)): // klog's header names a source file of the kubelet
 		return kubelet, isFatal
 	case hasKubeletWords && !namesOtherProgram:
 		return kubelet, isFatal
@@ -110,8 +110,8 @@ func (r *record) isFatalError() (isFatal, hasKubeletWords bool) {
 	// A terminal may have wrapped the line anywhere, so both patterns match the text without its white space.
 	withoutBlanks := slices.Concat(bytes.Fields(r.text)...)
 	mayBeKubelet := r.hasWords("kubelet") || r.hasWords("failedto") // a cheap test, which saves most runs of the pattern
-	if mayBeKubelet && kubeletFatal.Match(withoutBlanks) {
+	if mayBeKubelet && kubeletFatal().Match(withoutBlanks) {
 		return true, true
 	}
-	return r.severity == 'F' || anyFatal.Match(head(withoutBlanks)), false
+	return r.severity == 'F' || anyFatal().Match(head(withoutBlanks)), false
 }

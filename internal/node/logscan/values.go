@@ -136,7 +136,7 @@ func (g gap) readWords(text string, values message.Values) {
 	for i, name := range g.names {
 		value := text
 		if isLast := i == len(g.names)-1; !isLast {
-			value = word.FindString(text)
+			value = word().FindString(text)
 			text = strings.TrimLeft(text[len(value):], blanks+quotes+":,")
 		}
 		setValue(values, name, value)
@@ -156,7 +156,7 @@ var (
 	endOfError = lazyregexp.New(`,\s+which\s+is\s+unexpected|[,\s]+[Pp]lease\s+drain|,\s+path:\s+&TypeMeta|\n >(?: |$)|` +
 		`"[" ]*(?:\s[\w.]+=|,\s*"[\w.]+":)`)
 	// endOfQuotedError also matches a quote at the end of a line.
-	endOfQuotedError = lazyregexp.New(endOfError.String() + `|(?m)"[" ]*[,}]* *$`)
+	endOfQuotedError = lazyregexp.New(endOfError().String() + `|(?m)"[" ]*[,}]* *$`)
 )
 
 // readTrailing reads the values that a message ends with, as in "unknown flag: {flag}", and stores them in values. g has
@@ -178,13 +178,13 @@ func (g gap) readTrailing(r *record, text string, values message.Values) string 
 			values[name] = r.freeText(text[start:])
 			return text[:start] + values[name]
 		case name == message.FreeText:
-			start += len(errorKey.FindString(text[start:]))
+			start += len(errorKey().FindString(text[start:]))
 			errorText := r.freeText(text[start:])
 			if errorText != "" {
 				values[name] = errorText
 			}
 			return text[:start] + errorText
-		case emptyValue.MatchString(text[end:]): // such as an empty list of CPUs; the words after "" are not the value
+		case emptyValue().MatchString(text[end:]): // such as an empty list of CPUs; the words after "" are not the value
 			values[name] = ""
 			beforeQuotes, _, _ := strings.Cut(text, `""`) // the first "" is this value, unless an earlier one has doubled quotes
 			return beforeQuotes + `""`
@@ -213,9 +213,9 @@ func (r *record) mayHaveCut(value, rest string) bool {
 // opens a quote, the value reaches up to and including the closing quote.
 func firstValue(punctuation, text string) string {
 	if strings.HasSuffix(strings.TrimRight(punctuation, blanks), `"`) {
-		return quotedWord.FindString(text)
+		return quotedWord().FindString(text)
 	}
-	return word.FindString(text)
+	return word().FindString(text)
 }
 
 // lineBreak is where a line was wrapped, with the indentation or the mark of a Markdown quote after it.
@@ -225,7 +225,7 @@ var lineBreak = lazyregexp.New(` *\n[\s>]*`)
 // is too long or shows a sign of truncation such as "...".
 func setValue(values message.Values, name, value string) {
 	if name != "" && len(value) <= maxName && !hasCutMark([]byte(value)) {
-		values[name] = lineBreak.ReplaceAllString(value, "")
+		values[name] = lineBreak().ReplaceAllString(value, "")
 	}
 }
 
@@ -242,7 +242,7 @@ func (r *record) freeText(rest string) string {
 		ending = endOfQuotedError
 	}
 	rest = rest[:min(len(rest), maxName)] // to bound the time of the search
-	if end := ending.FindStringIndex(rest); end != nil {
+	if end := ending().FindStringIndex(rest); end != nil {
 		return shorten(rest[:end[0]], maxFreeText)
 	}
 	lines := strings.Split(rest, "\n")
@@ -261,10 +261,10 @@ var afterError = lazyregexp.New("^\\s*$|^[> ]*```|^goroutine |^\\[signal ")
 // afterError matches it. If the record begins with a field of kubectl's output, such as "Message:" in kubectl describe,
 // the line must also be indented more than that field. Otherwise it is the next field.
 func (r *record) continuesError(line string) bool {
-	if afterError.MatchString(line) {
+	if afterError().MatchString(line) {
 		return false
 	}
-	field := kubectlField.Find(head(r.text))
+	field := kubectlField().Find(head(r.text))
 	if field == nil {
 		return true
 	}

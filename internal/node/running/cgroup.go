@@ -29,7 +29,7 @@ var (
 // podUID returns the pod UID in a cgroup's name, or "" if it is not a pod's. The systemd driver writes dashes as
 // underscores.
 func podUID(name string) string {
-	if m := podCgroup.FindStringSubmatch(name); m != nil {
+	if m := podCgroup().FindStringSubmatch(name); m != nil {
 		return strings.ReplaceAll(m[1], "_", "-")
 	}
 	return ""
@@ -132,14 +132,14 @@ func (r *reader) searchForPods(dir string, depth int) (podless []string) {
 	for _, name := range names {
 		child := path.Join(dir, name)
 		podSlice, containerID, isFlatContainer := parseFlatContainerCgroup(name)
-		mayHoldPods := path.Ext(name) == "" || path.Ext(name) == ".slice" || runtimeService.MatchString(name)
+		mayHoldPods := path.Ext(name) == "" || path.Ext(name) == ".slice" || runtimeService().MatchString(name)
 		switch {
 		case isKubepods(name):
 			r.readKubepods(child)
 		case isFlatContainer: // a container whose cgroup is outside that of its pod, and has the pod's slice in its name
 			p := r.getOrAddPod(podUID(podSlice), isGuaranteed(podSlice))
 			r.readContainer(p, child, containerID)
-		case podlessCgroup.MatchString(name):
+		case podlessCgroup().MatchString(name):
 			podless = append(podless, child)
 		case depth > 1 && mayHoldPods:
 			podless = append(podless, r.searchForPods(child, depth-1)...)
@@ -236,7 +236,7 @@ func (r *reader) readPod(p *pod, dir string) {
 func (r *reader) readContainers(p *pod, dir string) error {
 	names, err := r.childCgroups(dir)
 	for _, name := range names {
-		if match := containerCgroup.FindStringSubmatch(name); match != nil {
+		if match := containerCgroup().FindStringSubmatch(name); match != nil {
 			containerID := match[1]
 			r.readContainer(p, path.Join(dir, name), containerID)
 		}

@@ -227,7 +227,7 @@ func (r *reader) readHugePageLimits(dir string) (limits map[string]uint64) {
 		return nil
 	}
 	for _, name := range names {
-		match := hugePageLimitFile.FindStringSubmatch(name)
+		match := hugePageLimitFile().FindStringSubmatch(name)
 		if match == nil {
 			continue
 		}

@@ -37,8 +37,8 @@ func Args(args []string, exists func(path string) bool) []string {
 		if masked[i] != "" { // a long flag or its value, which the first loop has handled
 			continue
 		}
-		isShortFlagValue := i > 0 && shortFlags.MatchString(args[i-1]+" "+arg) // the 2 of "-v 2"
-		if isShortFlagValue || shortFlags.MatchString(arg) {
+		isShortFlagValue := i > 0 && shortFlags().MatchString(args[i-1]+" "+arg) // the 2 of "-v 2"
+		if isShortFlagValue || shortFlags().MatchString(arg) {
 			masked[i] = arg
 		} else {
 			masked[i] = maskStrayArg(arg)
@@ -102,7 +102,7 @@ func maskShortFlags(letters string) string {
 	if vocabulary().Covers(letters) {
 		return letters
 	}
-	kept := refusedLetter.FindString(letters) // any number of h (for help), and one more letter
+	kept := refusedLetter().FindString(letters) // any number of h (for help), and one more letter
 	if kept == letters {
 		return letters
 	}
@@ -180,7 +180,7 @@ func isNearlyScalar(text string) bool {
 		return false
 	}
 	isTypoOf := func(want string) bool { return words.Distance(want, strings.ToLower(text)) <= maxTypos }
-	return nearlyNumber.MatchString(text) || isTypoOf("true") || isTypoOf("false")
+	return nearlyNumber().MatchString(text) || isTypoOf("true") || isTypoOf("false")
 }
 
 // addSettings adds the harmless words of a list such as cpu=1,memory=1Gi to public, the set of words that are not masked. An item
@@ -193,7 +193,7 @@ func addSettings(public Words, list string) {
 		if valueIsScalar {
 			public.Add(value)
 		}
-		isCredential := !valueIsScalar && announcement.MatchString(item) // such as token=abc
+		isCredential := !valueIsScalar && announcement().MatchString(item) // such as token=abc
 		if !isCredential && hasOnlyNamesAndNumbers(item) {
 			public.Add(item)
 		}

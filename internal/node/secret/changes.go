@@ -48,14 +48,14 @@ func Changes(changes []kubelet.Change) []kubelet.Change {
 // maskValue masks the data of pods and plugins in the value at path in a state file. value is JSON, or a string without its quotes.
 // Such data is in the opaque fields AllocResp, podList and Data.
 func maskValue(path, value string) string {
-	revealsNothing := value == "" || byteCount.MatchString(value) // such as "12 bytes"
-	if opaquePath.MatchString(path) && !revealsNothing {
+	revealsNothing := value == "" || byteCount().MatchString(value) // such as "12 bytes"
+	if opaquePath().MatchString(path) && !revealsNothing {
 		return Hidden
 	}
 	// The value may be an object that contains opaque fields.
-	value = opaqueMember.ReplaceAllString(value, `${1}"`+Hidden+`"`)
+	value = opaqueMember().ReplaceAllString(value, `${1}"`+Hidden+`"`)
 	// If the name of such a field is damaged, its data can still be recognised as a long run of base64.
-	return base64Run.ReplaceAllStringFunc(value, func(run string) string {
+	return base64Run().ReplaceAllStringFunc(value, func(run string) string {
 		// A long ID, such as a container's in hexadecimal, also consists of base64 characters, but is harmless.
 		if IsID(run) {
 			return run
@@ -66,4 +66,4 @@ func maskValue(path, value string) string {
 
 // HidePods masks the podList field in the text of an allocated_pods_state, since the specs of pods in it may have
 // secrets.
-func HidePods(text string) string { return podList.ReplaceAllString(text, `${1}"`+Hidden+`"`) }
+func HidePods(text string) string { return podList().ReplaceAllString(text, `${1}"`+Hidden+`"`) }

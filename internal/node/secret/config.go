@@ -29,7 +29,7 @@ func maskConfig(blob []byte) []byte {
 	masker := newRedactor(Words{})
 	// A long number may be a secret too. The usual mask, such as REDACTED-1, would turn it into a string, which the kubelet would
 	// refuse in that field. So preset the mask 0 for every long number. redact uses it only for those that it decides to mask.
-	for _, match := range bareNumber.FindAllSubmatch(slices.Concat(blob, asJSON), -1) {
+	for _, match := range bareNumber().FindAllSubmatch(slices.Concat(blob, asJSON), -1) {
 		digits := string(match[1])
 		masker.masks[digits] = "0"
 	}
@@ -136,7 +136,7 @@ func (c *publicFields) addMapEntry(expected config.Content) {
 	token, _ := c.decoder.Token()
 	key, _ := token.(string)
 	c.addText(key, expected)
-	if expected == config.Settings && credentialKey.MatchString(key) {
+	if expected == config.Settings && credentialKey().MatchString(key) {
 		// Under a key such as "token", only a number or a boolean is kept, since the kubelet would refuse a mask in its place.
 		expected = config.Scalar
 	}
@@ -173,7 +173,7 @@ func (c *publicFields) addText(text string, expected config.Content) {
 			c.public.Add(text)
 		}
 	case config.Settings:
-		if timestamp.MatchString(text) { // the timeAdded of a taint; addSettings knows only names and numbers
+		if timestamp().MatchString(text) { // the timeAdded of a taint; addSettings knows only names and numbers
 			c.public.Add(text)
 		} else {
 			addSettings(c.public, text)

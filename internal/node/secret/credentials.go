@@ -57,14 +57,14 @@ var (
 
 // hasOnlyRevisions reports whether each @ in text belongs to an image or a Go module, whose names look like logins.
 func hasOnlyRevisions(text string) bool {
-	return !strings.Contains(revision.ReplaceAllString(text, ""), "@")
+	return !strings.Contains(revision().ReplaceAllString(text, ""), "@")
 }
 
 // maskLogins masks the user and password of each URL in text, and the password of each connection string without a scheme.
 func maskLogins(text string) string {
-	text = urlUser.ReplaceAllString(text, "://"+Hidden+"@")
-	return login.ReplaceAllStringFunc(text, func(match string) string {
-		groups := login.FindStringSubmatch(match)
+	text = urlUser().ReplaceAllString(text, "://"+Hidden+"@")
+	return login().ReplaceAllStringFunc(text, func(match string) string {
+		groups := login().FindStringSubmatch(match)
 		before, password, after := groups[1], groups[2], groups[3]
 		isMaskedURL := strings.HasSuffix(password, "//"+Hidden) && !strings.Contains(password, "@")
 		if isMaskedURL || hasOnlyRevisions(match) {
@@ -81,7 +81,7 @@ func maskCredentials(text string) string {
 	var out strings.Builder
 	doneUpTo := 0 // text[:doneUpTo] has been copied or masked
 	// A value may itself announce another one, as in "token: Bearer abc", so all announcements are found first.
-	for _, match := range announcement.FindAllStringIndex(text, -1) {
+	for _, match := range announcement().FindAllStringIndex(text, -1) {
 		valueStart := match[1]
 		if valueStart < doneUpTo { // within a value that is already masked
 			continue
@@ -94,7 +94,7 @@ func maskCredentials(text string) string {
 	}
 	out.WriteString(text[doneUpTo:])
 	// Last, mask values that follow their key after only a space, as in "password is abc123".
-	return spacedValue.ReplaceAllString(out.String(), "${1}"+Hidden)
+	return spacedValue().ReplaceAllString(out.String(), "${1}"+Hidden)
 }
 
 // valueLength returns the length of the value that text begins with. before is the character in front of text. If that is a quote,

@@ -43,22 +43,22 @@ var (
 
 // IsNumbers reports whether text has only numbers and their units, as a cpuset, a quantity or a duration has.
 func IsNumbers(text string) bool {
-	return numberChars.MatchString(text) && allWords(text, amount.MatchString)
+	return numberChars().MatchString(text) && allWords(text, amount().MatchString)
 }
 
 // IsName reports whether text reads as a name that a person has chosen, such as that of a flag, a field or a policy.
 // Generated passwords and tokens do not: they mix digits and letters, or cases at random.
 func IsName(text string) bool {
-	return len(text) <= maxName && nameChars.MatchString(text) && allWords(text, isNameWord)
+	return len(text) <= maxName && nameChars().MatchString(text) && allWords(text, isNameWord)
 }
 
 // isNameWord reports whether one word can be a part of a name: a short ID, an amount, or letters that do not look generated.
 func isNameWord(word string) bool {
 	isShortID := len(word) <= maxShortID && hasOneCase(word) // such as k8s
-	if isShortID || amount.MatchString(word) {
+	if isShortID || amount().MatchString(word) {
 		return true
 	}
-	return nameShape.MatchString(word) && !hasRandomCase(word)
+	return nameShape().MatchString(word) && !hasRandomCase(word)
 }
 
 func hasOneCase(word string) bool {
@@ -76,7 +76,7 @@ var (
 // three-letter sequences occur in the names of the kubelet's settings, and it is not a misspelling of such a name.
 func hasRandomCase(word string) bool {
 	const minLetters, minParts = 10, 3
-	parts := hump.FindAllString(word, -1) // "cpuManagerPolicy" has three
+	parts := hump().FindAllString(word, -1) // "cpuManagerPolicy" has three
 	if len(word) < minLetters || len(parts) < minParts {
 		return false
 	}
@@ -111,7 +111,7 @@ func isNearVocabulary(word string) bool {
 }
 
 // isObjectName reports whether Kubernetes accepts text as the name or UID of an object, such as a pod or a claim.
-func isObjectName(text string) bool { return len(text) <= maxName && objectName.MatchString(text) }
+func isObjectName(text string) bool { return len(text) <= maxName && objectName().MatchString(text) }
 
 // isResourceName reports whether text is the name of an extended resource, such as nvidia.com/gpu, or of a CDI device, such as
 // nvidia.com/gpu=0. It is false if a word alternates between digits and letters of both cases, as in a token, because no vendor
@@ -119,10 +119,10 @@ func isObjectName(text string) bool { return len(text) <= maxName && objectName.
 func isResourceName(text string) bool {
 	resource, device, _ := strings.Cut(text, "=")
 	hasVendorPrefix := strings.Contains(resource, "/")
-	if !hasVendorPrefix || !config.IsQualifiedName(resource) || !cdiName.MatchString(device) {
+	if !hasVendorPrefix || !config.IsQualifiedName(resource) || !cdiName().MatchString(device) {
 		return false
 	}
-	isUnlikeToken := func(word string) bool { return hasOneCase(word) || !alternating.MatchString(word) }
+	isUnlikeToken := func(word string) bool { return hasOneCase(word) || !alternating().MatchString(word) }
 	return allWords(text, isUnlikeToken)
 }
 
@@ -134,7 +134,7 @@ func IsID(text string) bool {
 	}
 	isIDWord := func(word string) bool { return hasOneCase(word) || isNameWord(word) }
 	isURL := strings.Contains(text, "://")
-	isPlainID := idChars.MatchString(text) && !isURL && allWords(text, isIDWord)
+	isPlainID := idChars().MatchString(text) && !isURL && allWords(text, isIDWord)
 	return isPlainID || isResourceName(text)
 }
 
@@ -143,8 +143,8 @@ func IsValue(text string) bool { return IsNumbers(text) || IsID(text) }
 
 // IsPath reports whether text is a path and nothing else. That needs checking even for the value of a path flag: after an unclosed
 // quote, the value may also contain an assignment, a URL or more words, which can be secret.
-func IsPath(text string) bool { return len(text) <= maxPath && pathChars.MatchString(text) }
+func IsPath(text string) bool { return len(text) <= maxPath && pathChars().MatchString(text) }
 
 // IsHostName reports whether text can be the name of a node. Such a name never starts with a dash, so no command reads it as an
 // option.
-func IsHostName(text string) bool { return hostName.MatchString(text) }
+func IsHostName(text string) bool { return hostName().MatchString(text) }

@@ -56,7 +56,7 @@ func cutAtQuotes(blob []byte, vouched Words) []piece {
 		switch {
 		case at.isKey && isPlausibleKey(text):
 			p.kept, lastKey = len(p.text), text
-		case at.followsKey && messageFields.Has(lastKey) && base64Text.MatchString(text):
+		case at.followsKey && messageFields.Has(lastKey) && base64Text().MatchString(text):
 			p.messageField = lastKey
 		case isPlausibleValue(text, lastKey, at, vouched):
 			p.kept = len(p.text)
@@ -73,7 +73,7 @@ func cutAtQuotes(blob []byte, vouched Words) []piece {
 // splitAtQuotes returns the pieces of blob before, between and after its quotes. They share the bytes of blob.
 func splitAtQuotes(blob []byte) (pieces []piece) {
 	start := 0
-	for _, match := range quote.FindAllIndex(blob, -1) {
+	for _, match := range quote().FindAllIndex(blob, -1) {
 		quoteStart, quoteEnd := match[0], match[1]
 		pieces = append(pieces, piece{text: blob[start:quoteStart], start: start})
 		start = quoteEnd
@@ -143,14 +143,14 @@ func isValueOf(field, text string) bool {
 		return vocabulary().Covers(text)
 	}
 	// Any other string is a cpuset, a quantity, or the status of a pod's resize.
-	return IsNumbers(text) || resizeStatus.MatchString(text)
+	return IsNumbers(text) || resizeStatus().MatchString(text)
 }
 
 // syntaxLength returns how many bytes at the start of text are JSON syntax, and so need no mask. text is a piece of a state file
 // between two quotes. It may be what separates two strings, such as `:12,`, or the content of a string.
 func syntaxLength(text string) int {
 	const punctuation = "{}[],:"
-	prefix := syntax.FindString(text) // punctuation, white space, numbers, true, false and null
+	prefix := syntax().FindString(text) // punctuation, white space, numbers, true, false and null
 	// What separates two strings always has punctuation. A bare number is the content of a string, and may be a secret.
 	isAllSyntax := len(prefix) == len(text) && strings.ContainsAny(text, punctuation)
 	if isAllSyntax {

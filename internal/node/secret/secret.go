@@ -62,7 +62,7 @@ var settingRun = lazyregexp.New(`(\\u[02]0..|\\x..|\\[^uU])|hugepages-|\\?[\pL\p
 // REDACTED-1. r remembers the placeholders, so that equal pieces get the same one.
 func (r redactor) redact(text string) string {
 	isPublic := func(word string) bool { return r.public.Has(word) || vocabulary().allows(word) }
-	return settingRun.ReplaceAllStringFunc(text, func(run string) string {
+	return settingRun().ReplaceAllStringFunc(text, func(run string) string {
 		if isEscapeSequence(run) || allWords(run, isPublic) {
 			return run
 		}
@@ -76,14 +76,14 @@ func (r redactor) redact(text string) string {
 // isEscapeSequence reports whether run, a match of settingRun, is an escaped character such as \n, and not a run of words. The
 // first group of that expression matches such escapes.
 func isEscapeSequence(run string) bool {
-	return run[0] == '\\' && settingRun.FindStringSubmatch(run)[1] != ""
+	return run[0] == '\\' && settingRun().FindStringSubmatch(run)[1] != ""
 }
 
 // keepInvalid makes sure that name, an invalid name in the configuration, is still invalid after masking. It tells r to
 // replace the secret words of name with Hidden, which is not valid in a name. The usual numbered mask could turn name into
 // a valid one, and the masked configuration would then no longer be refused.
 func (r redactor) keepInvalid(name string) {
-	for _, run := range settingRun.FindAllString(name, -1) {
+	for _, run := range settingRun().FindAllString(name, -1) {
 		r.masks[run] = Hidden
 	}
 }

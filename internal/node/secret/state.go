@@ -101,7 +101,7 @@ var layoutField = lazyregexp.New(`(?i)["“”](` + strings.ReplaceAll(layoutFie
 // state files are recognised, and as misnamed otherwise.
 func isMisnamed(blob []byte, v kubelet.Verdict) bool {
 	if !json.Valid(blob) {
-		return !layoutField.Match(withoutNULs(blob))
+		return !layoutField().Match(withoutNULs(blob))
 	}
 	if v.Kind == kubelet.Unknown {
 		return true
@@ -248,7 +248,7 @@ var escapeOrWord = lazyregexp.New(`\\+u00..|(\\+u|[\pL\pN])+|\\+[a-z]`)
 
 // overwrite masks the words of text that are not public, in place. It leaves words of one byte, and escapes such as \n.
 func (m stateMask) overwrite(text []byte, isPublic func(word string) bool) {
-	for _, match := range escapeOrWord.FindAllIndex(text, -1) {
+	for _, match := range escapeOrWord().FindAllIndex(text, -1) {
 		word := text[match[0]:match[1]]
 		if isHarmlessEscape(word) || len(word) == 1 || isPublic(string(word)) {
 			continue

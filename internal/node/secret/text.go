@@ -32,7 +32,7 @@ func (w Words) Add(text string) {
 func (w Words) Has(word string) bool { return w[strings.ToLower(word)] }
 
 // allows reports whether a word need not be masked: it is in the set, or is an amount that is too short to be a password.
-func (w Words) allows(word string) bool { return w.Has(word) || smallAmount.MatchString(word) }
+func (w Words) allows(word string) bool { return w.Has(word) || smallAmount().MatchString(word) }
 
 // Covers reports whether text has only words of the set and small numbers.
 func (w Words) Covers(text string) bool { return allWords(text, w.allows) }
@@ -78,8 +78,8 @@ func Text(text string, known ...Words) string {
 	text = maskYAMLValue(text)
 	text = maskCredentials(text)
 	// Then judge each phrase (the text between spaces, quotes and brackets) as a whole, so that no piece of a token remains.
-	return phrase.ReplaceAllStringFunc(text, func(onePhrase string) string {
-		withoutUIDs := generatedID.ReplaceAllString(onePhrase, "-") // UIDs and the hashes in pod names look random, but are harmless
+	return phrase().ReplaceAllStringFunc(text, func(onePhrase string) string {
+		withoutUIDs := generatedID().ReplaceAllString(onePhrase, "-") // UIDs and the hashes in pod names look random, but are harmless
 		if allWords(withoutUIDs, isHarmless) {
 			return onePhrase
 		}
@@ -110,12 +110,12 @@ var (
 // maskYAMLValue looks in text for the error message of a YAML parser, and masks the part in which the parser quotes the document.
 // The parser's own words in that part are kept.
 func maskYAMLValue(text string) string {
-	match := yamlValue.FindStringSubmatchIndex(text)
+	match := yamlValue().FindStringSubmatchIndex(text)
 	if match == nil {
 		return text
 	}
 	start, end := match[2], match[3] // of the first group, which is the quoted part
-	masked := phrase.ReplaceAllStringFunc(text[start:end], yamlWords.Mask)
+	masked := phrase().ReplaceAllStringFunc(text[start:end], yamlWords.Mask)
 	return text[:start] + masked + text[end:]
 }
 
