@@ -22,7 +22,7 @@ type repeatFlags struct {
 }
 
 func (r *repeatFlags) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&r.file, "write", "", "write the answer to `FILE` instead of printing it; the file is replaced atomically")
+	cmd.Flags().StringVar(&r.file, "write", "", "write the answer to `FILE` instead of printing it; the file is replaced atomically, unless it is a mount point")
 	cmd.Flags().DurationVar(&r.every, "every", 0, "repeat the check at this `INTERVAL`, such as 5m, until interrupted")
 }
 
