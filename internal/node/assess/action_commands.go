@@ -3,8 +3,8 @@ package assess
 import (
 	"strings"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -75,9 +75,10 @@ func (cmd commands) statePath(name string) string {
 	if cmd.isCopy() {
 		dir = cmd.Node.Dir
 	}
-	for _, f := range kubelet.Files() {
-		if f.Name == name {
-			return termtext.ShellWord(f.Path(dir))
+	if name == startup.DeviceCheckpoint {
+		name = "device-plugins/" + name
+		if root, found := strings.CutSuffix(dir, cmd.Node.Dir); found { // --root-dir does not move this file
+			dir = root + node.StateDir
 		}
 	}
 	return termtext.ShellWord(dir + "/" + name)
