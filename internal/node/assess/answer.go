@@ -117,9 +117,6 @@ func (a *Answer) wordingWithoutActions() Wording {
 			w.Notes = filter(w.Notes, func(text string) bool { return text != n.String() })
 		}
 	}
-	if len(w.Notes) == 0 {
-		w.Notes = nil
-	}
 	return w
 }
 

@@ -168,16 +168,13 @@ func (s *Scenario) withFilesOf(plan *remedy.Plan) *Scenario {
 }
 
 // afterRestore returns the scenario as it would be if the damage to its state files were undone, and nothing else
-// changed. It returns nil if there is no damage to undo, or if the start cannot be simulated.
+// changed. It returns nil if ckpt fix has no plan, or if the start cannot be simulated.
 func (s *Scenario) afterRestore() *Scenario {
 	plan := s.fixPlan()
 	if plan == nil {
 		return nil
 	}
 	restored, fixed := plan.Restored.Files, plan.Input.Files
-	if maps.EqualFunc(restored, s.Node.Files, bytes.Equal) {
-		return nil
-	}
 	if maps.EqualFunc(restored, fixed, bytes.Equal) { // ckpt fix does nothing else, so its simulation can be reused
 		return s.afterFix(plan)
 	}

@@ -14,9 +14,6 @@ import (
 // withoutDeletedFiles returns the node as its kubelet will find it. Some nodes delete state files before each start,
 // and those files are moved from Files to Discarded. A file stays if its deletion is uncertain.
 func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
-	if len(snap.Deleted) == 0 {
-		return snap
-	}
 	atStart := *snap
 	atStart.Files = maps.Clone(snap.Files)
 	atStart.Discarded = startup.Files{}

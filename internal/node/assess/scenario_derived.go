@@ -13,9 +13,6 @@ import (
 // affects such a computation, the resulting configuration is unknown, and the result is a copy of snap with a gap that
 // says so. Otherwise it is snap itself.
 func withDerivedSettingsGap(snap *node.Snapshot, o Options) *node.Snapshot {
-	if len(o.Settings) == 0 {
-		return snap
-	}
 	var g *gap.Gap
 	switch snap.Distribution {
 	case "Talos":
