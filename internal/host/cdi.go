@@ -54,7 +54,7 @@ func (r driverReader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
 		scanned = append(scanned, scan.readDir(dir))
 	}
 	sawAllFiles := r.seesDynamicCDIFiles() && scan.found.Unread == nil
-	inDefaultDirs := sync.OnceValue(r.readDefaultCDIDirs)
+	inDefaultDirs := sync.OnceValue(func() []dradriver.CDIDirectory { return collections.MapSlice(defaultCDIDirs, r.newCDIScan().readDir) })
 	for _, id := range ids {
 		device := dradriver.FindCDIDevice(id, scanned, sawAllFiles)
 		if device.Definition == dradriver.Undefined { // the driver may write to a directory that the runtime no longer reads
@@ -69,10 +69,6 @@ func (r driverReader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
 		scan.found.CDI[id] = device
 	}
 	return scan.found
-}
-
-func (r driverReader) readDefaultCDIDirs() []dradriver.CDIDirectory {
-	return collections.MapSlice(defaultCDIDirs, r.newCDIScan().readDir)
 }
 
 func (r driverReader) newCDIScan() *cdiScan {

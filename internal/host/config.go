@@ -335,16 +335,12 @@ func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, e
 		}
 	}
 	// The kubelet orders the files by the paths that it sees, and not by those of their originals.
-	paths := slices.SortedFunc(maps.Keys(sources), compareInWalkOrder)
+	inWalkOrder := func(a, b string) int { return slices.Compare(strings.Split(a, "/"), strings.Split(b, "/")) }
+	paths := slices.SortedFunc(maps.Keys(sources), inWalkOrder)
 	for i, seenByKubelet := range paths {
 		paths[i] = sources[seenByKubelet]
 	}
 	return paths, nil
-}
-
-// compareInWalkOrder compares two paths element by element, which gives the order of a walk through their directory.
-func compareInWalkOrder(a, b string) int {
-	return slices.Compare(strings.Split(a, "/"), strings.Split(b, "/"))
 }
 
 // errNotADirectory is the error of listDropIns for a path that is a file, or a link that the kubelet does not follow, unless

@@ -73,7 +73,8 @@ func (p *Page) Rows(rows ...Row) {
 		}
 	}
 	for _, r := range rows {
-		head := []Span{{Text: "  "}, Faint.Say(padRight(r.Label, labelWidth)), {Text: "  "}}
+		padding := strings.Repeat(" ", max(labelWidth-termtext.Width(termtext.Sanitize(r.Label)), 0))
+		head := []Span{{Text: "  "}, Faint.Say(r.Label + padding), {Text: "  "}}
 		switch {
 		case r.Text == "": // skipped
 		case r.isCopyable():

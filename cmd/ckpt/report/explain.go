@@ -102,7 +102,10 @@ func (f File) explanationRows(a *fileanswer.Answer, o Options) output.Rows {
 		rows.Add("note", readers.Losses()...) // such as the fields that older kubelets ignore
 	}
 	// If the file is damaged or the cause is known, the findings are only consequences, and would distract from the cause.
-	if f.Verdict.Damage == nil && !f.causeIsKnown() {
+	isKnown := func(e kubelet.Explanation) bool {
+		return e.Kind != kubelet.KindUnknown && e.Confidence != kubelet.Possible
+	}
+	if f.Verdict.Damage == nil && !slices.ContainsFunc(f.Explanations, isKnown) {
 		f.addFindings(&rows)
 	}
 	return rows
@@ -135,14 +138,6 @@ func (f File) intactEntries(o Options) string {
 	return words.Plural(len(pods), "the entry of pod ", "the entries of pods ") + words.And(pods...)
 }
 
-// causeIsKnown reports whether the diagnosis has found a likely or certain cause for the file's damage. A cause that is
-// merely possible does not count.
-func (f File) causeIsKnown() bool {
-	return slices.ContainsFunc(f.Explanations, func(e kubelet.Explanation) bool {
-		return e.Kind != kubelet.KindUnknown && e.Confidence != kubelet.Possible
-	})
-}
-
 // maxAlike is the largest number of findings with the same code that a page lists. The rest are only counted.
 const maxAlike = 5
 
@@ -153,7 +148,8 @@ func (f File) addFindings(rows *output.Rows) {
 	inAnswer := []string{finding.Mismatch.Code, finding.LegacyMismatch.Code, finding.NoChecksum.Code, finding.Unverifiable.Code,
 		finding.Refused.Code, finding.NeedsContainers.Code, finding.NeedsNode.Code, finding.StartsEmpty.Code}
 	isInAnswer := func(item kubelet.Finding) bool { return slices.Contains(inAnswer, item.Code) }
-	shown, rest := firstOfEachCode(slices.DeleteFunc(f.worstFirst(), isInAnswer))
+	worstFirst := slices.SortedStableFunc(slices.Values(f.Verdict.Findings), finding.WorstFirst)
+	shown, rest := firstOfEachCode(slices.DeleteFunc(worstFirst, isInAnswer))
 	for i, item := range shown {
 		text := item.Message + " (" + item.Code + ")"
 		if item.Path != "" {

@@ -45,7 +45,8 @@ func (e Explained) write(p *page.Page) {
 	if onlyReleaseFails && releaseIsSimulated {
 		e.Told = slices.Clone(e.Told) // the caller's answer must not change
 		start := &e.Answers[0]
-		e.Told[0].Rows = insertBeforeNotes(e.Told[0], page.Row{Label: "log", Text: start.Prefix + start.Error})
+		firstNote := len(e.Told[0].Rows) - e.Told[0].noteRows
+		e.Told[0].Rows = slices.Insert(slices.Clone(e.Told[0].Rows), firstNote, page.Row{Label: "log", Text: start.Prefix + start.Error})
 	}
 	e.NodeAnswer.writeText(p)
 	if e.Denied == "" {
@@ -53,12 +54,6 @@ func (e Explained) write(p *page.Page) {
 		e.Holdings.writeCPUDriverNote(p)
 		writeClaims(p, e.claims())
 	}
-}
-
-// insertBeforeNotes returns a copy of the answer's rows with row added, so that the notes are still the last rows.
-func insertBeforeNotes(answer Told, row page.Row) []page.Row {
-	firstNote := len(answer.Rows) - answer.noteRows
-	return slices.Insert(slices.Clone(answer.Rows), firstNote, row)
 }
 
 // ExplainNodeJSON writes a node as JSON: the object that ckpt verify prints, with the assignments, the DRA drivers and the

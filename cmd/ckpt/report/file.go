@@ -125,14 +125,10 @@ func (f File) allFindings() []kubelet.Finding {
 	}
 	redundant := func(x kubelet.Finding) bool {
 		explainedByFile := x.Code == finding.FileRefused.Code && f.hasErrors()
-		return f.hasFinding(x.Code) || explainedByFile
+		hasSameCode := func(own kubelet.Finding) bool { return own.Code == x.Code }
+		return slices.ContainsFunc(f.Verdict.Findings, hasSameCode) || explainedByFile
 	}
 	return append(slices.DeleteFunc(slices.Clone(f.OnNode.Findings), redundant), f.Verdict.Findings...)
-}
-
-// hasFinding reports whether the file has a finding of its own with this code.
-func (f File) hasFinding(code string) bool {
-	return slices.ContainsFunc(f.Verdict.Findings, func(x kubelet.Finding) bool { return x.Code == code })
 }
 
 // hasErrors reports whether the verdict on the file's own bytes has a finding of severity error. Findings from checking
@@ -160,8 +156,3 @@ func baseName(path string) string {
 
 // severities lists the severities, the worst first.
 var severities = []kubelet.Severity{kubelet.SeverityError, kubelet.SeverityWarning, kubelet.SeverityInfo}
-
-// worstFirst returns a copy of the findings in the file's verdict, sorted with the most severe first.
-func (f File) worstFirst() []kubelet.Finding {
-	return slices.SortedStableFunc(slices.Values(f.Verdict.Findings), finding.WorstFirst)
-}

@@ -175,7 +175,6 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 	}
 }
 
-// writeRefusal says why a single file cannot be fixed, and what to do instead.
 func (c *Fixed) writeRefusal(p *page.Page, o Options) {
 	refusal := cmp.Or(remedy.RefusalOf(c.Change), &remedy.Refusal{Condition: c.Left})
 	var rows output.Rows

@@ -107,7 +107,6 @@ func (c *Fixed) basisRow(step remedy.Step) page.Row {
 	return page.Row{Label: label, Text: step.Basis}
 }
 
-// describeAssignments lists the exclusive CPUs and the memory of a pod.
 func describeAssignments(h startup.Holder) string {
 	var all []string
 	if cpus, _ := kubelet.ParseCPUs(h.CPUs); len(cpus) > 0 {

@@ -118,7 +118,6 @@ func (f *Fix) backupRows() (rows output.Rows) {
 	return rows
 }
 
-// whatWasDone lists the files that the fix has changed, and what it did with the kubelet's service.
 func (f *Fix) whatWasDone() string {
 	var written, deleted, done []string
 	for _, c := range f.Files {

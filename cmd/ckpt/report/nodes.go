@@ -104,8 +104,6 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 	return WriteNode(n.w, n.form, a, n.o)
 }
 
-// record adds the node at path to the summary. A node that needs attention gets a row for the table, in the list for its
-// kind of problem. Other nodes are only counted.
 func (n *Nodes) record(a *NodeAnswer, path string) {
 	n.total++
 	told := a.mainAnswer()
@@ -209,7 +207,6 @@ func (a *NodeAnswer) stepsForTable(t Told) []page.Row {
 	return steps
 }
 
-// withWarnings returns the row with warnings as its problems, and their hints as its steps.
 func (r nodeRow) withWarnings(messages, hints []string) nodeRow {
 	r.prefix, r.problems = "warning: ", messages
 	if len(messages) > 0 {

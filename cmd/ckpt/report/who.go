@@ -172,7 +172,8 @@ func (h Holdings) describeNUMANode(n NUMANode) string {
 // status, but not its UID, requests or limits.
 func (n NUMANode) localParts(holders []*Holder) (parts []*Holder) {
 	for _, c := range holders {
-		part := Holder{Pod: c.Pod, Container: c.Container, Status: c.Status, NotStarted: c.NotStarted, CPUs: n.localCPUs(c.CPUs)}
+		localCPUs := cpulist.Of(n.CPUs).Intersect(cpulist.Of(c.CPUs)).String()
+		part := Holder{Pod: c.Pod, Container: c.Container, Status: c.Status, NotStarted: c.NotStarted, CPUs: localCPUs}
 		for _, block := range c.Memory {
 			if slices.Contains(block.NUMAAffinity, n.ID) {
 				part.Memory = append(part.Memory, block)
@@ -262,9 +263,4 @@ func (h Holdings) suggestPods(part string) string {
 		return fmt.Sprintf(" %d pods have a similar name, such as %s.", len(names), page.And(names[:most]...))
 	}
 	return " Did you mean " + strings.Join(names, " or ") + "?"
-}
-
-// localCPUs returns which CPUs of a list are on the node.
-func (n NUMANode) localCPUs(list string) string {
-	return cpulist.Of(n.CPUs).Intersect(cpulist.Of(list)).String()
 }

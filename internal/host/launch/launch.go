@@ -252,19 +252,14 @@ func (l *launch) presumeKubeadm() {
 		l.Omitted = append(l.Omitted, kubeletService)
 	}
 	// An sos report and a copy of the kubelet's directory alone are not expected to have units.
-	isCopiedSystem := hasEnvFile && !isSOSReport(l.host) && hasSystemDirectories(l.host)
+	isSOSReport := l.host.Exists("/sos_commands")
+	isCopiedSystem := hasEnvFile && !isSOSReport && (l.host.Exists("/etc") || l.host.Exists("/usr"))
 	isRunningSystem := l.host.Exists("/proc/1")
 	expectsUnit := isRunningSystem || isCopiedSystem
 	if expectsUnit && l.host.Exists(node.StateDir) {
 		l.addNotUnderstoodGap("", errNoService)
 	}
 }
-
-// isSOSReport reports whether h is a copy of a node that the support tool sos has made.
-func isSOSReport(h Host) bool { return h.Exists("/sos_commands") }
-
-// hasSystemDirectories reports whether h has one of the directories in which units are installed.
-func hasSystemDirectories(h Host) bool { return h.Exists("/etc") || h.Exists("/usr") }
 
 // readHostname returns the name in /etc/hostname, or else the kernel's; "" if neither can be read.
 func readHostname(h Host) string {

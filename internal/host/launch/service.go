@@ -193,15 +193,10 @@ func (l *launch) examineHook(hook, start systemd.Command) {
 		l.Omitted = append(l.Omitted, hook.Program)
 	}
 	usesUnsetVariables := len(start.Unset) > 0
-	if usesUnsetVariables && slices.ContainsFunc(commands, setsManagerEnvironment) {
+	setsHiddenVariables := func(c command) bool { return c.baseName() == "systemctl" && c.hasArg("set-environment") }
+	if usesUnsetVariables && slices.ContainsFunc(commands, setsHiddenVariables) {
 		l.addNotUnderstoodGap(hook.File, fmt.Errorf("%s in %s sets variables at each start", hook.Setting, hook.File))
 	}
-}
-
-// setsManagerEnvironment reports whether c is "systemctl set-environment", which sets variables that no unit file
-// shows.
-func setsManagerEnvironment(c command) bool {
-	return c.baseName() == "systemctl" && c.hasArg("set-environment")
 }
 
 // unitCommand converts a unit's Exec command to a command with the service's environment.

@@ -244,17 +244,14 @@ func (Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (
 	case len(s.Pods) > 0 && toV3OrV4:
 		return &State{Pods: s.Pods}, nil
 	case from.Name == "v2" && toV3OrV4:
-		return &State{Pods: collections.MapValues(s.Containers, podWithContainers)}, nil
+		pods := collections.MapValues(s.Containers, func(c map[string]Requirements) Pod { return Pod{ContainerResources: c} })
+		return &State{Pods: pods}, nil
 	case len(s.Pods) > 0 && to.Name == "v2":
 		return &State{Containers: collections.MapValues(s.Pods, containerResources)}, nil
 	case !isEmpty: // only conversions from or to v1 are left
 		return nil, &format.LossError{Text: fmt.Sprintf("allocated/%s and allocated/%s record different facts about a container", to.Name, from.Name)}
 	}
 	return &State{}, nil
-}
-
-func podWithContainers(containers map[string]Requirements) Pod {
-	return Pod{ContainerResources: containers}
 }
 
 func containerResources(p Pod) map[string]Requirements { return p.ContainerResources }

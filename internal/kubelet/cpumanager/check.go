@@ -67,7 +67,7 @@ func (s *State) isConsistent() bool {
 			return false
 		}
 	}
-	return cpus.hasNoGaps()
+	return cpus.claimed == cpus.end // every CPU up to the highest claimed one has an owner
 }
 
 // cpuOwners records who owns each CPU.
@@ -76,9 +76,6 @@ type cpuOwners struct {
 	claimed int          // how many CPUs have an owner
 	end     int          // the highest such CPU, plus one
 }
-
-// hasNoGaps reports whether every CPU from 0 up to the highest claimed one has an owner.
-func (o *cpuOwners) hasNoGaps() bool { return o.claimed == o.end }
 
 // claim records owner as the owner of the CPUs in list, a cpuset such as "0-3,8". owner must not be 0, which marks a CPU
 // without an owner. claim returns false if a CPU already has another owner or is too high for o.byCPU, or if a kubelet

@@ -143,7 +143,8 @@ func (e *explainer) proposeDataFromLegacy(h twoHalves) bool {
 	const evidence = "the copy for older kubelets is intact and still has the original content"
 	// The newer copy repeats the members of the older one, and may have more. Rebuild it with those extra members and
 	// without them, because they may be the result of the damage.
-	withExtraMembers := "{" + joinMembers(h.legacyMembers, h.dataOnlyMembers) + "}"
+	members := slices.DeleteFunc([]string{h.legacyMembers, h.dataOnlyMembers}, func(s string) bool { return s == "" })
+	withExtraMembers := "{" + strings.Join(members, ",") + "}"
 	sameAsLegacy := "{" + h.legacyMembers + "}"
 	propose := e.proposeIfAllSumsMatch
 	if h.legacySum == "0" { // the newer checksum alone can confirm the content
@@ -228,11 +229,6 @@ func (e *explainer) explainDifferentHalves(versions []Version, allSumsMatch bool
 		x.Text = x.sentence()
 		return
 	}
-}
-
-// joinMembers joins pieces of a JSON object with commas, and skips empty pieces.
-func joinMembers(parts ...string) string {
-	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ",")
 }
 
 // proposeIfAllSumsMatch tests whether original is the undamaged file. If all of its checksums match, it records an

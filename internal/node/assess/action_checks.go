@@ -61,7 +61,6 @@ func (g startGuard) isPodListOutdated(earlier []Action) bool {
 	return hasPodList(g.Node) && slices.ContainsFunc(earlier, Action.evicts)
 }
 
-// withCurrentPodList makes a ckpt fix ask for the pods again if the user's list is outdated.
 func (g startGuard) withCurrentPodList(a Action, earlier []Action) Action {
 	if a.Kind != RunFix || !g.isPodListOutdated(earlier) {
 		return a
@@ -89,7 +88,6 @@ func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action
 	return append(steps, start)
 }
 
-// finalCheck returns the step that checks the node for the kubelet that the user asks about, after the earlier steps.
 func (g startGuard) finalCheck(earlier []Action) Action {
 	check := g.check(g.releaseFlag())
 	check.freshPodList = g.needsPodList || g.isPodListOutdated(earlier)

@@ -70,7 +70,6 @@ func (c ckptCommand) line(withSudo bool) string {
 // String returns the command as an instruction that is no step of a solution.
 func (c ckptCommand) String() string { return c.where(c.place) + c.line(true /* withSudo */) }
 
-// step returns the action that runs the command.
 func (c ckptCommand) step() Action { return Action{}.running(c) }
 
 // running returns a copy of the action that runs c.
@@ -91,7 +90,6 @@ func (a Action) withPodList() Action {
 	return a.running(c)
 }
 
-// allowingLoss returns a copy of a ckpt fix action with --allow-loss.
 func (a Action) allowingLoss() Action {
 	c := *a.ckpt
 	c.allowLoss = true

@@ -24,7 +24,6 @@ func lacksKubeconfig(n *node.Snapshot) bool {
 	return showsAllFiles && n.Kubeconfig == "" && config.NewLine(n.Args.Strings()).Kubeconfig != ""
 }
 
-// fetchConfigAction returns the action that has kubeadm write the configuration file of a member of a cluster.
 func (cmd commands) fetchConfigAction() Action {
 	// kubeadm backs the file up before it writes, and fails if there is none.
 	command := "sudo touch " + node.ConfigFile + " && sudo kubeadm upgrade node phase kubelet-config"

@@ -113,7 +113,6 @@ func (f fitAdviser) onUnrecordedRequests() FitSteps {
 	return FitSteps{Next: "give ckpt the specs of the pods: " + f.questionWithPodList()}
 }
 
-// askOnNode returns an instruction to ask about the same pod on the node itself.
 func (f fitAdviser) askOnNode() string {
 	verb := "explain --fits " + termtext.ShellWord(f.podArgument)
 	return ckptCommand{Scenario: f.Scenario, place: onNodeItself, verb: verb, args: f.questionFlags()}.String()

@@ -16,9 +16,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// kubeadmNote returns a warning that kubeadm upgrade overwrites the kubelet's configuration file, or "" if that does not
-// matter. It matters if the answer advises an edit of that file. It also matters if the answer is about another
-// release, and that file sets a static policy.
 func (an answerer) kubeadmNote(a *Answer) string {
 	n, settings := an.Node, an.settings()
 	// minikube sets up its nodes with kubeadm, but its users never run kubeadm upgrade.
@@ -183,14 +180,11 @@ func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 		w.Notes = slices.Insert(w.Notes, 0, "kubectl needs the API server. If that is down, give --pods a list of the pods that you saved earlier")
 		// The command with the list of pods (WithSpecs) replaces any general advice on how to get evidence (Next).
 		w.Next, w.WithSpecs = "", an.command.questionWithPodList()
+		dependsOnPlugin := func(doubt admission.UnknownOutcome) bool { return doubt.Rejection.NeedsLatePlugin() }
 		if slices.ContainsFunc(an.simulateAdmission().Unknown, dependsOnPlugin) {
 			w.Notes = append(w.Notes, "the list shows which pods are still on the node, but not whether a device plugin registers in time")
 		}
 	}
-}
-
-func dependsOnPlugin(doubt admission.UnknownOutcome) bool {
-	return doubt.Rejection.NeedsLatePlugin()
 }
 
 // adviseOnAdmissionDoubt adds advice to an answer that is unknown because pods may be rejected. If no evidence that the

@@ -30,8 +30,6 @@ func fixedFirstLine(sentence string) FirstLine {
 	return FirstLine{Sentence: sentence, SentenceWithReasons: sentence, SentenceAfterStart: sentence}
 }
 
-// firstLine returns the first line of the answer a in all its forms: with one reason, with all reasons, and as it reads
-// once the kubelet has been seen to start.
 func (an answerer) firstLine(a *Answer) FirstLine {
 	line := FirstLine{Sentence: an.sentence(a, a.Basis), SentenceAfterStart: an.sentence(a, ByRunningKubelet)}
 	switch {
@@ -101,8 +99,9 @@ func (an answerer) goodSentence(basis Basis) string {
 	if unchecked != "" {
 		kept = "CPUs and memory"
 	}
+	sawAssignmentsMatch := an.Node.Running.HasRunningPods() && hasAssignments(an.Node) && !an.mismatched
 	switch {
-	case !an.sawAssignmentsMatch():
+	case !sawAssignmentsMatch:
 		return starts + "." + unchecked
 	case basis != ByRunningKubelet:
 		return starts + ". Running pods keep their " + kept + "." + unchecked
@@ -123,12 +122,6 @@ func (an answerer) uncheckedDevicesSentence() string {
 		return " Devices cannot be checked without --pods."
 	}
 	return " The devices of " + podsPhrase(an.Node, undecided) + " could not be checked."
-}
-
-// sawAssignmentsMatch reports whether the state files have assignments, and the running containers were seen to
-// match them.
-func (an answerer) sawAssignmentsMatch() bool {
-	return an.Node.Running.HasRunningPods() && hasAssignments(an.Node) && !an.mismatched
 }
 
 // unknownSentence returns the first line of an answer that is unknown because of the gap g. The line says what is

@@ -37,7 +37,6 @@ func (w *Wording) CausesBeyondReasons() []string {
 // An answerer puts an answer into words, and adds warnings about what the simulation does not cover.
 type answerer struct{ checker }
 
-// wordAnswer returns the English text of an answer: its first line, causes, instructions and notes.
 func (an answerer) wordAnswer(a *Answer) Wording {
 	var w Wording
 	switch {
@@ -81,7 +80,6 @@ func (an answerer) uncheckedContainerNotes(a *Answer) (notes []string) {
 	return notes
 }
 
-// wordProblems returns the text of an answer with problems, apart from its first line: the causes, costs, instructions and notes.
 func wordProblems(a *Answer) Wording {
 	w := Wording{Fix: instructionTexts(a.Actions), Costs: a.advice.costs}
 	problems := mergeGateProblems(a.Problems)

@@ -125,7 +125,11 @@ func (co corrector) policyFault(p problem.Problem) (f configFault, ok bool) {
 		return fault(p.Field+" needs feature gate "+words.And(p.Gate.Needs...), "",
 			changing(co.edit.enableGates(p.Gate.Needs...)...), givingUp(co.edit.remove(p.Field))), true
 	case optionsConflict:
-		return fault("two of the cpuManagerPolicyOptions cannot be combined", p.Text, co.optionRemovals()...), true
+		var removals []candidate
+		for _, option := range sorted.Keys(co.settings().CPUManagerPolicyOptions) {
+			removals = append(removals, givingUp(co.edit.remove("cpuManagerPolicyOptions."+option)))
+		}
+		return fault("two of the cpuManagerPolicyOptions cannot be combined", p.Text, removals...), true
 	case isAboutOptions && !co.settings().StaticCPU():
 		corrections := append(co.recordedPolicyEdits("cpuManagerPolicy"), givingUp(co.edit.remove(p.Field)))
 		return fault("cpuManagerPolicy none accepts no options", "", corrections...), true
@@ -168,13 +172,4 @@ func (co corrector) quotingCorrections(p problem.Problem) []candidate {
 		return nil
 	}
 	return []candidate{changing(co.edit.setAt(config.Place{File: p.File}, p.Field, p.Better))}
-}
-
-// optionRemovals returns one candidate for each configured option of the CPU manager's policy, which removes that
-// option.
-func (co corrector) optionRemovals() (all []candidate) {
-	for _, option := range sorted.Keys(co.settings().CPUManagerPolicyOptions) {
-		all = append(all, givingUp(co.edit.remove("cpuManagerPolicyOptions."+option)))
-	}
-	return all
 }

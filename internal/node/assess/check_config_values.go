@@ -134,8 +134,6 @@ func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
 	return f
 }
 
-// absentReservedCPUs returns the wording and corrections for a reservedSystemCPUs with CPUs that are offline, or that
-// the machine lacks.
 func (co corrector) absentReservedCPUs(p problem.Problem) configFault {
 	headline := fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Was, cpusPhrase(p.CPUs), words.Plural(len(p.CPUs), "is", "are"))
 	present := cpulist.Set(p.Better) // the reserved CPUs that are online

@@ -56,8 +56,6 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 	return ch.describeGoneCPUs(p)
 }
 
-// describeGoneCPUs names the CPUs that cpu_manager_state lists and that the kubelet no longer finds, and the pods that
-// have any of them.
 func (ch changedCPUsCheck) describeGoneCPUs(p problem.Problem) Problem {
 	d := Problem{headline: words.CPUsAre(cpuset.New(p.CPUs...).String()) + " gone"}
 	if len(p.Pods) > 0 {
@@ -83,9 +81,6 @@ func (ch changedCPUsCheck) describeIgnoredPodCPUs(p problem.Problem) Problem {
 	return d
 }
 
-// candidates returns the standard candidates for a cpu_manager_state that does not match the
-// machine's CPUs. Where the cause can be undone, that comes first: drop strict-cpu-reservation on OpenShift, bring
-// offline CPUs online, or turn the pod-level feature gate on again.
 func (ch changedCPUsCheck) candidates(p problem.Problem) []candidate {
 	const gate = kubelet.GatePodLevelResourceManagers
 	standard := ch.standardCandidates(p)
@@ -109,8 +104,6 @@ func (ch changedCPUsCheck) refusesOwnFile(p problem.Problem) bool {
 	return ch.Node.Config.In(ch.Start.Release).RefusesOwnFile() && slices.Equal(p.CPUs, cpulist.Of(ch.Start.ReservedCPUs))
 }
 
-// describeOpenShiftRefusal explains the bug by which OpenShift's kubelet, with strict-cpu-reservation, refuses the
-// cpu_manager_state that it wrote itself.
 func describeOpenShiftRefusal(p problem.Problem) Problem {
 	return Problem{headline: "with strict-cpu-reservation, OpenShift's kubelet refuses its own " + p.File,
 		cause: "this kubelet leaves the reserved " + cpusPhrase(p.CPUs) + " out of the file, and then refuses the file as incomplete",

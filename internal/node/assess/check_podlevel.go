@@ -89,7 +89,8 @@ func (ch unsupportedPodLevelCheck) hasUncheckedPodLevel(uid string, resources ku
 	}
 	// Up to 1.35, pod-level resources are not recorded. A pod must have them if it runs as Guaranteed, although the
 	// recorded resources of its containers do not qualify it for that class.
-	return !holdings.IsGuaranteed(resources) && ch.runsAsGuaranteed(uid) && ch.pods().MayRun(uid)
+	pod := ch.pods().Pod(uid)
+	return pod != nil && pod.InGuaranteedCgroup && !holdings.IsGuaranteed(resources) && ch.pods().MayRun(uid)
 }
 
 // lacksNeededMemoryRequest is for a pod with pod-level resources, and a memory manager that does not support them. It
@@ -107,12 +108,6 @@ func recordsPodLevel(resources kubelet.PodResources) bool {
 	return podLevel != nil && len(podLevel.Requests)+len(podLevel.Limits) > 0
 }
 
-// runsAsGuaranteed reports whether the cgroups show a pod in the Guaranteed QoS class.
-func (ch unsupportedPodLevelCheck) runsAsGuaranteed(uid string) bool {
-	pod := ch.pods().Pod(uid)
-	return pod != nil && pod.InGuaranteedCgroup
-}
-
 // lacksMemoryRequest reports whether any container of a pod requests neither memory nor hugepages.
 func lacksMemoryRequest(pod kubelet.PodResources) bool {
 	for _, c := range pod.ContainerResources {
@@ -123,8 +118,6 @@ func lacksMemoryRequest(pod kubelet.PodResources) bool {
 	return false
 }
 
-// describe names the pods whose pod-level resources this kubelet does not support. The cause is the
-// feature gate if that is off, and otherwise the memory manager before 1.34.
 func (ch unsupportedPodLevelCheck) describe(p problem.Problem) Problem {
 	d := Problem{headline: "ignores the pod-level resources of " + podsPhrase(ch.Node, p.Pods),
 		cause: "feature gate " + startup.GatePodLevel + " is off, so such pods lose their limits, or are rejected"}
@@ -134,7 +127,6 @@ func (ch unsupportedPodLevelCheck) describe(p problem.Problem) Problem {
 	return d
 }
 
-// candidates returns the standard candidates. If the operator has turned the gate off, turning it on again is among them.
 func (ch unsupportedPodLevelCheck) candidates(p problem.Problem) []candidate {
 	const gate = startup.GatePodLevel
 	if isOn, isSet := ch.settings().FeatureGates[gate]; isSet && !isOn {

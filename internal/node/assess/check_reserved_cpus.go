@@ -30,10 +30,6 @@ func (ch reservedCPUConflictCheck) describe(p problem.Problem) Problem {
 // chosen the CPUs with reservedSystemCPUs.
 func earlierPickOf(p problem.Problem) string { return p.Better }
 
-// candidates returns the possible solutions if the reserved CPUs conflict with cpu_manager_state. Besides the standard
-// ones (ckpt fix, eviction, accepting a loss), they are edits that set reservedSystemCPUs to other CPUs. If a reserved
-// cgroup rules out that field, the edits reserve fewer CPUs instead. There are no edits if the user has set the
-// reservation with --set.
 func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 	if ch.asksAbout("reservedSystemCPUs", "kubeReserved.cpu", "systemReserved.cpu") {
 		return ch.standardCandidates(p)
@@ -68,13 +64,6 @@ func isNewPickOfFreeCPUs(p problem.Problem) bool {
 	return pickChanged && !heldByPods
 }
 
-// isNewlyStrict reports whether a conflict of reserved CPUs comes from turning on strict-cpu-reservation. The sign of
-// that is that all reserved CPUs are still in the file's shared pool.
-func isNewlyStrict(p problem.Problem) bool {
-	allReservedAreShared := len(p.CPUs) == 0 // p.CPUs are the reserved CPUs that the shared pool lacks
-	return allReservedAreShared && !isNewPickOfFreeCPUs(p)
-}
-
 // reservedCPUsHeadline says in one clause how the reserved CPUs conflict with cpu_manager_state. p.Is are all reserved
 // CPUs, and p.CPUs those of them that the file's shared pool lacks.
 func reservedCPUsHeadline(snap *node.Snapshot, p problem.Problem) string {
@@ -84,7 +73,7 @@ func reservedCPUsHeadline(snap *node.Snapshot, p problem.Problem) string {
 	switch {
 	case isNewPickOfFreeCPUs(p):
 		return fmt.Sprintf("this release reserves %s, not %s as before", reserved, earlierPickOf(p))
-	case isNewlyStrict(p):
+	case len(p.CPUs) == 0: // the shared pool has all reserved CPUs, so strict-cpu-reservation was turned on
 		return fmt.Sprintf("%s %s now strictly reserved, but still in the shared pool of %s", reserved, words.Plural(count, "is", "are"), p.File)
 	case len(p.Pods) == 0:
 		return fmt.Sprintf("%s would be reserved, but %s not in the shared pool of %s",

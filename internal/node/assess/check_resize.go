@@ -58,7 +58,6 @@ func (e evidence) crashGap() *gap.Gap {
 	return &gap.Gap{Part: gap.Model, Err: errors.New(found[0].Finding.Message), Next: e.stepAgainstResizeCrash()}
 }
 
-// stepAgainstResizeCrash returns an instruction that either lists the running pods in actuated_pods_state, or stops them.
 func (ch checker) stepAgainstResizeCrash() string {
 	if !listsPods(&ch.Node.Input, startup.AllocatedPods) {
 		return "before this kubelet starts, decide whether to reboot the node; that avoids the crash, but ends all running containers"

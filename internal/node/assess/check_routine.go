@@ -14,7 +14,6 @@ type routineRiskCheck struct{ baseCheck }
 // initRuns is the Cause of the warning for pods in which an init container runs.
 const initRuns problem.Cause = "init-runs"
 
-// find returns one warning for the pods in which an init container runs, and one for the others.
 func (ch routineRiskCheck) find() (all []problem.Problem) {
 	warn := func(pods []startup.Holder, cause problem.Cause, one, many, hint string) {
 		if pods == nil {

@@ -20,8 +20,6 @@ var harmToWaitingPods = map[string]string{
 	startup.MemoryManagerState: "reject pods that are still starting",
 }
 
-// describe says what may happen to pods whose assignments a state file lacks, or whose file is missing. A loss that was
-// accepted with ckpt fix --allow-loss is reported as such.
 func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 	if p.Cause == problem.Accepted {
 		return Problem{headline: lossClause(ch.Node, p.File, p.Pods), aboutPods: true,
@@ -189,7 +187,6 @@ func putBackText(files string) string {
 	return "put " + files + " back, if there is a copy that was made after the newest pod on the node started"
 }
 
-// restoreAction returns the command that copies the named backup over a state file.
 func (ch unlistedPodsCheck) restoreAction(backup, file string) Action {
 	command := "sudo cp -p " + ch.command.statePath(backup) + " " + ch.command.statePath(file)
 	a := commandAction(RestoreFile, command, func(n *node.Snapshot) { n.Files[file] = n.Backups[backup] })

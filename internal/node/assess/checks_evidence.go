@@ -44,7 +44,8 @@ func (e evidence) missingEvidence() *gap.Gap {
 
 	// First come the gaps that keep the start from being simulated.
 	startGap := e.Start.Gap
-	startGapMatters := startGap != nil && (aboutCPUsOrMemory || !isMachineGap(startGap))
+	hardware := []gap.Part{gap.Machine, gap.Memory, gap.Cores}
+	startGapMatters := startGap != nil && (aboutCPUsOrMemory || !slices.Contains(hardware, startGap.Part))
 	// A gap can set Start.Undecided too. That must not bring back a gap that is ignored, so Undecided counts only without a gap.
 	isUndecidedWithoutGap := startGap == nil && e.Start.Undecided != ""
 	switch {
@@ -74,11 +75,6 @@ func (e evidence) missingEvidence() *gap.Gap {
 		return e.deviceFileGap()
 	}
 	return nil
-}
-
-// isMachineGap reports whether the missing information is about the hardware: the machine, its memory or its cores.
-func isMachineGap(g *gap.Gap) bool {
-	return g.Part == gap.Machine || g.Part == gap.Memory || g.Part == gap.Cores
 }
 
 // missingPodEvidence returns a gap if pods may have exclusive CPUs or guaranteed memory that ckpt cannot see, and

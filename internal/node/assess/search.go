@@ -334,15 +334,11 @@ func (t *trial) runFix() bool {
 func (t *trial) obstaclesAfterFix() []obstacle {
 	remaining := slices.Concat(t.search.obstacles(t.fixed), t.rejectionsBehindLoss())
 	open := t.stillOpen(remaining, byTrust) // an obstacle whose step cannot be simulated is expected to remain
-	return slices.DeleteFunc(open, func(o obstacle) bool { return t.isInReplacedFile(o) || isAcceptedLoss(o.Problem, t.written) })
-}
-
-// isInReplacedFile reports whether the obstacle o was found in a version of a file that the kubelet will never read.
-// [search.obstacles] also examines a copy of the node whose damaged files are restored. An obstacle in such a restored
-// file does not count if ckpt fix writes its own version of that file.
-func (t *trial) isInReplacedFile(o obstacle) bool {
-	isFromRestoredCopy := o.at != t.fixed
-	return isFromRestoredCopy && t.written.Change(o.File) != nil
+	return slices.DeleteFunc(open, func(o obstacle) bool {
+		// Some obstacles are from a copy of the node with restored files. The kubelet never reads those that ckpt fix replaces.
+		isInReplacedFile := o.at != t.fixed && t.written.Change(o.File) != nil
+		return isInReplacedFile || isAcceptedLoss(o.Problem, t.written)
+	})
 }
 
 // rejectionsBehindLoss returns obstacles for pods that a lossy ckpt fix harms only indirectly. For example, the fix

@@ -20,7 +20,10 @@ func solveFor(ch checker) solution {
 	}
 	ch.Plan = whole.Plan // the search for damage is slow, so it must not run again
 	all := out.problems
-	isAskedAbout := func(p Problem) bool { return concernsAskedFile(ch, p) }
+	isAskedAbout := func(p Problem) bool { // p is in the file, or causes a problem there
+		isSame := func(own problem.Problem) bool { return own.Code == p.Code && own.Field == p.Field && own.Arg == p.Arg }
+		return p.File == ch.File || (p.File == "" && slices.ContainsFunc(ch.problems(), isSame))
+	}
 	out.problems = filter(all, isAskedAbout)
 	out.separate = slices.DeleteFunc(all, isAskedAbout)
 	out.nodeStops = newChecker(whole).stops()
@@ -32,16 +35,12 @@ func solveFor(ch checker) solution {
 	return out
 }
 
-// concernsAskedFile reports whether a problem of the whole node is in the file that is asked about, or causes a problem there.
-func concernsAskedFile(ch checker, p Problem) bool {
-	isSame := func(own problem.Problem) bool { return own.Code == p.Code && own.Field == p.Field && own.Arg == p.Arg }
-	return p.File == ch.File || (p.File == "" && slices.ContainsFunc(ch.problems(), isSame))
-}
-
 // pathToFix returns the PATH with which ckpt fix repairs the copy that the user has named, or "" if the solution is for the node
 // itself. That is so if it has further steps, such as a drain, or needs evidence that the copy lacks.
 func pathToFix(asked, whole checker, out solution) string {
-	if !whole.canFixNamedDir() || !out.isOnlyFix() || whole.fixPlan() == nil {
+	steps := filter(out.actions, func(a Action) bool { return !a.Instead })
+	isOnlyFix := len(steps) == 1 && steps[0].Kind == RunFix
+	if !whole.canFixNamedDir() || !isOnlyFix || whole.fixPlan() == nil {
 		return ""
 	}
 	hasEvidence := whole.blockingGap() == nil && whole.Node.Kubelet.Minor() != ""
@@ -72,10 +71,4 @@ func (out *solution) moveFixTo(path string) {
 			}
 		}
 	}
-}
-
-// isOnlyFix reports whether ckpt fix is the only step, apart from alternatives.
-func (out *solution) isOnlyFix() bool {
-	steps := filter(out.actions, func(a Action) bool { return !a.Instead })
-	return len(steps) == 1 && steps[0].Kind == RunFix
 }

@@ -19,7 +19,10 @@ func (x *search) obstacles(at checker) []obstacle {
 		return all
 	}
 	for _, p := range at.harmfulProblems() {
-		if !x.isLossByAdvisedDeletion(at, p) {
+		_, existsNow := x.node.Node.Files[p.File]
+		_, existsThen := at.beforeDeletion().Files[p.File]
+		// A step that deletes a file names the loss as its own cost, and the answer must not call the file missing.
+		if isDeletedByStep := p.Code == finding.FileMissing.Code && existsNow && !existsThen; !isDeletedByStep {
 			all = append(all, x.newObstacle(at, p))
 		}
 	}
@@ -29,14 +32,6 @@ func (x *search) obstacles(at checker) []obstacle {
 	}
 	x.known[at.Scenario] = all
 	return all
-}
-
-// isLossByAdvisedDeletion reports whether p is about a file that only a simulated step has deleted. That step names the loss as
-// its own cost, and the answer must not call the file missing.
-func (x *search) isLossByAdvisedDeletion(at checker, p problem.Problem) bool {
-	_, existsNow := x.node.Node.Files[p.File]
-	_, existsThen := at.beforeDeletion().Files[p.File]
-	return p.Code == finding.FileMissing.Code && existsNow && !existsThen
 }
 
 // newObstacle returns the problem p of the scenario at, together with the candidates that may solve it. A candidate

@@ -95,7 +95,7 @@ func (t *trial) isProven() bool {
 // its problem to the operator, it adds a note on what the search has tried.
 func (out *solution) addDetailsOfSteps(best *trial) {
 	for i, st := range best.steps {
-		described := out.problemOf(st)
+		described := findFirst(out.problems, func(d Problem) bool { return idOf(d.Problem) == idOf(st.Problem) })
 		out.addCosts(st, described)
 		out.addAlternatives(best, i, described)
 		if st.unsolved {
@@ -154,11 +154,6 @@ func (out *solution) addProblems(t *trial, fix, closing []Action) {
 		}
 		out.problems = append(out.problems, described)
 	}
-}
-
-// problemOf returns the solution's description of the problem that a step of its plan deals with.
-func (out *solution) problemOf(st step) *Problem {
-	return findFirst(out.problems, func(d Problem) bool { return idOf(d.Problem) == idOf(st.Problem) })
 }
 
 // addAlternatives adds the actions that an operator can take instead of step i of the advised plan, best. For example,

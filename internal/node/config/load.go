@@ -171,7 +171,8 @@ func (l *loader) load(s Source) error {
 	if l.version == s.Installed {
 		binaryVersion = s.Installed
 	}
-	flags, err := s.Vendor.upstreamLine(s.Line).parseFlags(l.release, binaryVersion)
+	upstreamLine := s.Line.withoutFlags(func(f Flag) bool { return slices.Contains(s.Vendor.Flags, f.Name) })
+	flags, err := upstreamLine.parseFlags(l.release, binaryVersion)
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,8 @@ func oneOf(field, errorText, list string) rule {
 // mayEqual reports whether the setting has this value, or may have had it before it was masked. Old archives of ckpt
 // masked even valid values, and kept only their length.
 func (s setting) mayEqual(value string) bool {
-	return value == s.text() || (len(value) == len(s.text()) && s.isMasked())
+	mayBeMasked := strings.Contains(s.text(), "xx") // archives before format 3 replace each masked character with x
+	return value == s.text() || (len(value) == len(s.text()) && mayBeMasked)
 }
 
 // forEach returns a rule that applies other rules to each item of a list.
@@ -246,10 +247,6 @@ func (s setting) member(name string) string {
 	text, _ := object[name].(string)
 	return text
 }
-
-// isMasked reports whether an old ckpt collect may have masked the value. Archives before format 3 replace each masked
-// character with x, so a run of them is the sign. Later formats keep valid values, so mayEqual need not detect their marks.
-func (s setting) isMasked() bool { return strings.Contains(s.text(), "xx") }
 
 // printed returns the value as the kubelet prints it in errors.
 func (s setting) printed() string {

@@ -70,11 +70,6 @@ func (c Config) RefusesOwnFile() bool { return c.Reserved == ReservedCounted && 
 // UpstreamGate reports whether any release in the table has or had a feature gate.
 func UpstreamGate(name string) bool { return gateTable()[name] != nil }
 
-// upstreamLine returns the line without the vendor's flags.
-func (v Vendor) upstreamLine(l Line) Line {
-	return l.withoutFlags(func(f Flag) bool { return slices.Contains(v.Flags, f.Name) })
-}
-
 // upstreamGates returns a copy of gates without those that only the vendor's kubelet accepts. Those are the gates that the
 // upstream release lacks, if the vendor lists them or accepts any gate.
 func (v Vendor) upstreamGates(release string, gates map[string]bool) map[string]bool {

@@ -46,7 +46,8 @@ func Faults(claims []Status, e Evidence, hasProcess func(pod string) bool) (faul
 		}
 	}
 	for _, s := range claims {
-		if !inKubelet[s.UID] && installedDriverHasPrepared(s) {
+		// A driver without a socket may have been uninstalled, and have left its file behind.
+		if !inKubelet[s.UID] && s.Checkpoint == RecordPrepared && s.Socket != SocketMissing {
 			// The kubelet records a claim before its driver does, and removes it afterwards. So the kubelet has lost this one.
 			faults = append(faults, Fault{Dropped, s})
 		}
@@ -56,12 +57,6 @@ func Faults(claims []Status, e Evidence, hasProcess func(pod string) bool) (faul
 		}
 	}
 	return faults
-}
-
-// installedDriverHasPrepared reports whether the driver's checkpoint lists a claim as prepared. It is false if the driver has no
-// socket, because the driver may then have been uninstalled, and have left its file behind.
-func installedDriverHasPrepared(s Status) bool {
-	return s.Checkpoint == RecordPrepared && s.Socket != SocketMissing
 }
 
 // mayBeChanging reports whether a claim may be in the middle of being prepared or released. Such a claim may lack its CDI

@@ -255,7 +255,8 @@ func stateOf(p *Pod, observed running.Container, spec *ContainerSpec) State {
 		byStatus = spec.State
 	}
 	if p.AwaitsStart { // the pod has no cgroup, so none of its containers runs
-		if byStatus == NotStarted || p.wasNeverActuated() {
+		wasNeverActuated := p.Spec == nil && p.IsAllocated() && p.Actuated.ContainerResources == nil
+		if byStatus == NotStarted || wasNeverActuated {
 			return NotStarted
 		}
 		return NotRunning
@@ -279,9 +280,4 @@ func stateOf(p *Pod, observed running.Container, spec *ContainerSpec) State {
 		return NotStarted
 	}
 	return NotRunning
-}
-
-// wasNeverActuated reports whether a pod without a spec was admitted, but no container of it was started.
-func (p *Pod) wasNeverActuated() bool {
-	return p.Spec == nil && p.IsAllocated() && p.Actuated.ContainerResources == nil
 }

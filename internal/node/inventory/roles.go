@@ -160,7 +160,8 @@ func (src *Sources) isReusedByLaterContainer(p *Pod, c *Container) bool {
 // While a pod runs, the manager does that only for its init containers. The sign is that c should have an entry in
 // memory_manager_state and has none, while another container of the pod has one.
 func (p *Pod) hasReleasedMemoryOf(c *Container) bool {
-	shouldHaveEntry := c.MemoryKnown() && c.mayHaveGuaranteedMemory()
+	mayBeGuaranteed := c.Resources == nil || c.Resources.Requests["memory"].Equal(c.Resources.Limits["memory"])
+	shouldHaveEntry := c.MemoryKnown() && mayBeGuaranteed
 	othersHaveEntries := p.hasContainer(func(other Container) bool { return other.Assigned.Memory != nil })
 	return c.Assigned.Memory == nil && shouldHaveEntry && othersHaveEntries
 }
@@ -187,11 +188,6 @@ func (c *Container) SharesAssignment(other *Container) bool {
 func (c *Container) MemoryKnown() bool {
 	_, inferred := c.Inferred["memory"]
 	return c.Resources != nil || inferred
-}
-
-// mayHaveGuaranteedMemory reports whether the container's memory request equals its limit, or is not recorded.
-func (c *Container) mayHaveGuaranteedMemory() bool {
-	return c.Resources == nil || c.Resources.Requests["memory"].Equal(c.Resources.Limits["memory"])
 }
 
 // inferRequests estimates the requests of a container for which no spec or file records any, from its assignments and

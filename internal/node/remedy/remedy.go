@@ -203,8 +203,9 @@ func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 	return KeepChanges(p, func(c Change) bool {
 		// A rebuild counts as harmless even if it is incomplete, since more pods would lose their assignments without it.
 		isHarmless := !c.Lossy() || c.Rebuilds()
+		stopsAtFile := func(step startup.Step) bool { return step.Error != "" && isAboutFile(step, c.File) }
 		// A change that frees unused entries always stays, since the kubelet would reject pods without it.
-		isNeeded := stopsAtFile(p.Before, c.File) || Frees(&c) || p.protectsReturningPods(&c)
+		isNeeded := slices.ContainsFunc(p.Before.Steps, stopsAtFile) || Frees(&c) || p.protectsReturningPods(&c)
 		isWorthKeeping := isHarmless && !alsoHarmless
 		return isNeeded || isWorthKeeping
 	})
@@ -240,11 +241,6 @@ func (p *Plan) protectsReturningPods(c *Change) bool {
 	}
 	pods, _ := p.Input.ReturningPodsWithDevices()
 	return len(pods) > 0
-}
-
-// stopsAtFile reports whether the kubelet fails on a state file in a simulated start.
-func stopsAtFile(start startup.Result, file string) bool {
-	return slices.ContainsFunc(start.Steps, func(step startup.Step) bool { return step.Error != "" && isAboutFile(step, file) })
 }
 
 // setOutcome records after, the simulated start with the changes, and the problems that are left in it.
@@ -341,14 +337,9 @@ func isAboutFile(step startup.Step, file string) bool {
 	return !readsSeveralFiles || step.Path == file
 }
 
-// formatGates returns the values of the feature gates that change the format of state files.
-func (p *planner) formatGates() map[string]bool {
-	return p.input.Settings().FormatGates()
-}
-
 // encode returns a state file as the selected release writes it, or nil if that release's format cannot store the content.
 func (p *planner) encode(content any) []byte {
-	blob, err := p.input.Encode(content, p.formatGates())
+	blob, err := p.input.Encode(content, p.input.Settings().FormatGates())
 	if err != nil {
 		return nil
 	}
@@ -367,7 +358,7 @@ func (p *planner) propose(s *Step, content any) *Step {
 
 // verdictOf returns what the selected release does with a state file that has these bytes, under the node's feature gates.
 func (p *planner) verdictOf(file string, blob []byte) kubelet.Verdict {
-	return p.input.Judge(file, blob, p.formatGates())
+	return p.input.Judge(file, blob, p.input.Settings().FormatGates())
 }
 
 // diffContents returns the values that differ between two versions of a file, or none if either cannot be decoded. The

@@ -120,19 +120,14 @@ func (f File) Check() error {
 	}
 	if f.Legacy != nil {
 		// The members for the old program have changed. That is fine if the old program has rewritten them with a valid checksum.
-		if !legacyMatchesChecksum(f.Legacy) {
+		// The legacy part is laid out like a State2 file, as in {"checksum":1,"v1":{…}}, so it is verified in the same way.
+		if splitMembers(membersOf(f.Legacy), nil).Damaged {
 			return errors.New("the legacy part has changed")
 		}
 	} else if len(f.Others) > 0 { // not checked with a legacy part, because f.Others then includes the members of that part
 		return errors.New("the file has a JSON member that a State did not write")
 	}
 	return nil
-}
-
-// legacyMatchesChecksum reports whether the legacy part of a State1 file matches the checksum within it. That part is laid out like
-// a State2 file, as in {"checksum":1,"v1":{…}}, so it is verified in the same way.
-func legacyMatchesChecksum(legacy []byte) bool {
-	return !splitMembers(membersOf(legacy), nil).Damaged
 }
 
 // An object has the members of a JSON object by name. Their values are not decoded.

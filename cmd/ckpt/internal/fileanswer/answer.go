@@ -124,7 +124,7 @@ func (b *builder) addUncheckedFlags() {
 		return
 	}
 	// The sentence so far becomes the first note.
-	b.answer.Notes = slices.Insert(b.answer.Notes, 0, "the file"+trimFullStop(b.answer.Sentence))
+	b.answer.Notes = slices.Insert(b.answer.Notes, 0, "the file"+strings.TrimSuffix(b.answer.Sentence, "."))
 	if b.answer.Valid {
 		b.say("is intact, but " + unchecked.Message)
 	} else {
@@ -133,8 +133,6 @@ func (b *builder) addUncheckedFlags() {
 	b.answer.Valid = false
 	b.answer.Next = unchecked.Hint
 }
-
-func trimFullStop(sentence string) string { return strings.TrimSuffix(sentence, ".") }
 
 // finding returns the file's first finding that is of one of the given kinds, or nil.
 func (f *File) finding(kinds ...finding.Row) *kubelet.Finding {
