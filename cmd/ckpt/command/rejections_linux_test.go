@@ -166,6 +166,7 @@ func TestManyNodesListOnlyRunningInitContainers(t *testing.T) {
 	t.Chdir(archives)
 	says(t, "verify idle.tar.gz init.tar.gz", exitGood, "Both kubelets will start", "1 node has warnings", "(init.tar.gz):\n  problem  "+initWarning)
 	says(t, "verify idle.tar.gz damaged.tar.gz", exitBad, "impact   "+initWarning)
+	says(t, "verify idle.tar.gz init.tar.gz damaged.tar.gz", exitBad, "1 node has warnings. 1 node passed the check.")
 	says(t, "verify -o tsv idle.tar.gz init.tar.gz", exitGood, "\tgood\t\t1.36\t\t\n", "\tgood\t\t1.36\t"+initWarning)
 }
 

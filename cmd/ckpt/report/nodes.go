@@ -340,7 +340,7 @@ func (n *Nodes) summary(unread error) string {
 	addCount(len(unknownRows), "node could not be checked fully", "nodes could not be checked fully")
 	sentences = append(sentences, unknownClauses...)
 	if len(n.notStarting) > 0 { // otherwise the first sentence has counted the good nodes
-		addCount(n.goodNodes(unknownTotal), "node passed the check", "nodes passed the check")
+		addCount(n.goodNodes(unknownTotal)-len(n.initializing), "node passed the check", "nodes passed the check")
 	}
 	addCount(n.podListMismatches, "node does not fully match the list of pods", "nodes do not fully match the list of pods")
 	if n.hasSOSReport {
