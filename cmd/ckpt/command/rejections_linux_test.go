@@ -177,6 +177,12 @@ func TestRecordedRejectionsOfPodsThatDoNotRun(t *testing.T) {
 		"fix    before the kubelet is restarted, wait until the app containers of ")
 }
 
+func TestLatePluginHidesNoOtherRejection(t *testing.T) {
+	lateAndIdle.writeWithUnit(t, true /* kubeletWorks */)
+	says(t, "verify --root host --pods pods.json --set maxPods=2", exitGood, routineWarning)
+	says(t, "verify --root host --pods pods.json --set maxPods=1", exitBad, "prod/db and prod/web may be rejected with OutOfpods")
+}
+
 // The kubelet answers 10 calls at once, and then 100 a second.
 func TestManyInitContainersStayWithinTheRateLimit(t *testing.T) {
 	n := withUnstartedTrainer(t)

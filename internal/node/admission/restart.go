@@ -78,6 +78,10 @@ func (k *Kubelet) Restart() (out Outcome) {
 	// pod keep its UID after all, those resources stay free for the other pods.
 	moreMayBeFree := slices.ContainsFunc(results, func(p *podResult) bool { return p.mayKeepUID && p.needsNewAssignments })
 	for _, p := range results {
+		// For a pod without a running app container, a late plugin is a mere warning. It must not hide another loss or a doubt.
+		if doubt, _ := k.whyUnknown(p); !p.RunsNoApp() || (doubt == "" && !p.moved) {
+			p.rejection = cmp.Or(p.rejection, p.ifPluginIsLate)
+		}
 		whyUnknown, rejection := k.whyUnknown(p)
 		switch {
 		case whyUnknown != "" && k.losesPodLevelCPUs(p): // the loss is certain despite what is unknown
@@ -187,7 +191,8 @@ type podResult struct {
 	// mayKeepAssignments is set if the pod kept its assignments in at least one restart, or if it lost them in a simulation
 	// that may have got a container's role wrong. Any loss of such a pod is reported as uncertain.
 	mayKeepAssignments bool
-	rejection          *Rejection // the first one in any restart; nil if the pod was always admitted
+	rejection          *Rejection // the first one in any restart, apart from ifPluginIsLate
+	ifPluginIsLate     *Rejection
 
 	moved                   bool // in at least one restart, the pod was admitted but did not keep its assignments
 	unpinned                bool // moved is set because a container got no exclusive CPUs or no memory at all
@@ -197,7 +202,6 @@ type podResult struct {
 	dependsOnUnknownMemory  bool // the outcome depends on the memory request of a container in unknownMemory
 }
 
-// isRejectedOrMoved reports whether the pod loses its assignments in any simulated restart.
 func (p *podResult) isRejectedOrMoved() bool { return p.moved || p.rejection != nil }
 
 // whyUnknown returns why the simulated result for a pod cannot be relied on, or "" if it can. It also returns the pod's
@@ -281,14 +285,15 @@ func (k *Kubelet) countCases(p *podResult) int {
 	return len(p.specs)
 }
 
-// addAttempt adds the outcome of one simulated admission to the pod's result. rejection is nil if the pod was admitted.
-//
-// It reports whether the pod kept its assignments. A pod that was admitted has not kept them if it got other ones, or if a
-// container is left without the exclusive CPUs or the memory that it requests. A new memory entry that has no effect on a
-// running container is noted in p.memoryUnpinned, but is no loss.
+// addAttempt adds the outcome of one simulated admission to the pod's result, and reports whether the pod kept its assignments.
+// A new memory entry that has no effect on a running container is no loss.
 func (p *podResult) addAttempt(a *attempt, rejection *Rejection) (kept bool) {
 	if a.madeNewAssignment {
 		p.needsNewAssignments = true
+	}
+	if rejection.NeedsLatePlugin() {
+		p.ifPluginIsLate = cmp.Or(p.ifPluginIsLate, rejection)
+		return false
 	}
 	if rejection != nil {
 		p.rejection = cmp.Or(p.rejection, rejection) // keep the first

@@ -139,12 +139,6 @@ func fileOfPlace(n *node.Snapshot, place config.Place) string {
 	return place.File
 }
 
-// locationOf names the place where an operator changes a field.
-func locationOf(n *node.Snapshot, field string) string {
-	where, _ := persistentLocation(n, placeOf(n, field))
-	return where
-}
-
 func (ed editor) enableGates(gates ...string) (actions []Action) {
 	for _, gate := range gates {
 		actions = append(actions, ed.set("featureGates."+gate, "true"))

@@ -54,7 +54,8 @@ func fault(headline, cause string, corrections ...candidate) configFault {
 func (co corrector) faultOf(p problem.Problem) configFault {
 	switch {
 	case p.Code == finding.NoConfigKind.Code:
-		file := cmp.Or(p.File, locationOf(co.Node, p.Field))
+		where, _ := persistentLocation(co.Node, placeOf(co.Node, p.Field))
+		file := cmp.Or(p.File, where)
 		set := "in " + file + " set apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"
 		addKind := Action{Kind: CorrectConfig, File: p.File, Text: set}
 		return fault(file+" does not say that it is a KubeletConfiguration", "", changing(addKind))

@@ -176,12 +176,6 @@ func (o *obstacle) showsProgressSince(old obstacle) bool {
 	return o.at.fixesWithoutLoss(o.Problem) && !old.at.fixesWithoutLoss(old.Problem)
 }
 
-// mayChangeNode reports whether the obstacle has a candidate that edits the configuration, the machine or a file, and
-// so changes what ckpt fix would find.
-func (o obstacle) mayChangeNode() bool {
-	return slices.ContainsFunc(o.candidates, func(c candidate) bool { return c.proof() == byChange })
-}
-
 // hasOneCorrection reports whether the obstacle is a fault of the configuration with only one candidate, so that the
 // search has nothing to choose.
 func (o obstacle) hasOneCorrection() bool {

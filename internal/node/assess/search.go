@@ -200,7 +200,10 @@ func (x *search) simulate(p plan) *trial {
 	t.fixed = t.prepared // the node after ckpt fix is the same as before it, unless runFix simulates a fix below
 	// Obstacles that are taken on trust (byTrust) or left to ckpt fix (byFix) still show here, but do not count as open.
 	t.open = t.stillOpen(x.obstacles(t.prepared), byTrust, byFix)
-	if slices.ContainsFunc(t.open, obstacle.mayChangeNode) {
+	mayChangeNode := func(o obstacle) bool {
+		return slices.ContainsFunc(o.candidates, func(c candidate) bool { return c.proof() == byChange })
+	}
+	if slices.ContainsFunc(t.open, mayChangeNode) {
 		return t // a later step may edit the node, so it is too early to say what ckpt fix will do
 	}
 	if !t.chooseFix() {
