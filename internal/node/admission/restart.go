@@ -78,8 +78,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 	// pod keep its UID after all, those resources stay free for the other pods.
 	moreMayBeFree := slices.ContainsFunc(results, func(p *podResult) bool { return p.mayKeepUID && p.needsNewAssignments })
 	for _, p := range results {
-		// For a pod without a running app container, a late plugin is a mere warning. It must not hide another loss or a doubt.
-		if doubt, _ := k.whyUnknown(p); !p.RunsNoApp() || (doubt == "" && !p.moved) {
+		if doubt, _ := k.whyUnknown(p); doubt == "" && !p.moved {
 			p.rejection = cmp.Or(p.rejection, p.ifPluginIsLate)
 		}
 		whyUnknown, rejection := k.whyUnknown(p)
@@ -192,7 +191,9 @@ type podResult struct {
 	// that may have got a container's role wrong. Any loss of such a pod is reported as uncertain.
 	mayKeepAssignments bool
 	rejection          *Rejection // the first one in any restart, apart from ifPluginIsLate
-	ifPluginIsLate     *Rejection
+	// ifPluginIsLate is the rejection of a pod without a running app container. It is a mere warning, so it must not hide
+	// another loss or a doubt.
+	ifPluginIsLate *Rejection
 
 	moved                   bool // in at least one restart, the pod was admitted but did not keep its assignments
 	unpinned                bool // moved is set because a container got no exclusive CPUs or no memory at all
@@ -291,7 +292,7 @@ func (p *podResult) addAttempt(a *attempt, rejection *Rejection) (kept bool) {
 	if a.madeNewAssignment {
 		p.needsNewAssignments = true
 	}
-	if rejection.NeedsLatePlugin() {
+	if rejection.NeedsLatePlugin() && p.RunsNoApp() {
 		p.ifPluginIsLate = cmp.Or(p.ifPluginIsLate, rejection)
 		return false
 	}
