@@ -47,6 +47,49 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 	return results
 }
 
+// readmitPod simulates the admission of one pod after a restart, and adds the outcomes to the pod's result. It admits
+// the pod once for each case, always starting from free. A case is one candidate spec. A pod with devices has two cases
+// for each spec: with and without registered device plugins.
+//
+// It returns what is still free after one of the cases. restartNumber selects that case, so that consecutive restarts
+// cycle through all of them.
+func (k *Kubelet) readmitPod(p *podResult, free pool, restartNumber int) pool {
+	stillFree := free
+	cases := k.countCases(p)
+	keptWithFirstSpec := false
+	var a attempt // outside the loop, because it is large and escapes to the heap
+	for i := range cases {
+		// The cases with registered plugins come first, and then the same specs without them.
+		specIndex := i % len(p.specs)
+		noPlugins := i >= len(p.specs)
+		a = attempt{Kubelet: k, pod: p.specs[specIndex], free: free, held: p.held, noPlugins: noPlugins}
+		if !k.spendEffort(effortPerContainer * len(a.pod.containers)) {
+			break
+		}
+		rejection := a.admit()
+		kept := p.addAttempt(&a, rejection)
+		if specIndex == 0 {
+			keptWithFirstSpec = kept
+		} else if kept != keptWithFirstSpec {
+			p.dependsOnContainerOrder = true // the candidate specs differ in the order of containers, and in which is a sidecar
+		}
+		if i == restartNumber%cases {
+			stillFree = a.free
+		}
+	}
+	return stillFree
+}
+
+// countCases returns how many admissions of a pod have to be simulated. There is one for each spec that the pod may have.
+// If the pod uses devices, each is simulated twice: with and without registered device plugins.
+func (k *Kubelet) countCases(p *podResult) int {
+	usesDevices := len(p.held.devices) > 0 || (len(k.devices) > 0 && p.specs[0].NeedsDevices())
+	if usesDevices {
+		return 2 * len(p.specs)
+	}
+	return len(p.specs)
+}
+
 // firstRestart is the number of the first simulated restart.
 const firstRestart = 0
 
