@@ -38,7 +38,7 @@ func (p *planner) podsWithDevices() *dependents {
 	isNamed := func(pod *inventory.Pod) bool {
 		return pod.MayExist() && bytes.Contains(p.input.Files[startup.DeviceCheckpoint], []byte(pod.UID))
 	}
-	if !p.evidence().RunsWithoutDevices() || slices.ContainsFunc(p.evidence().Inventory().Pods, isNamed) {
+	if in := p.evidence(); !in.RunsWithoutDevices() || slices.ContainsFunc(in.Inventory().Pods, isNamed) {
 		return nil
 	}
 	return &dependents{whyNone: "no pod requests a device"}

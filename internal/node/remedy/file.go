@@ -13,7 +13,7 @@ func (p *planner) convert(file string) *Step {
 	if p.restoreOnly || !mayConvert(p.input.Verdict(file)) {
 		return nil
 	}
-	blob, err := p.input.Convert(file, p.input.Settings().FormatGates())
+	blob, err := p.input.Convert(file, p.formatGates())
 	if err != nil {
 		return nil
 	}

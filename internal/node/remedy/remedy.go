@@ -337,9 +337,11 @@ func isAboutFile(step startup.Step, file string) bool {
 	return !readsSeveralFiles || step.Path == file
 }
 
+func (p *planner) formatGates() map[string]bool { return p.input.Settings().FormatGates() }
+
 // encode returns a state file as the selected release writes it, or nil if that release's format cannot store the content.
 func (p *planner) encode(content any) []byte {
-	blob, err := p.input.Encode(content, p.input.Settings().FormatGates())
+	blob, err := p.input.Encode(content, p.formatGates())
 	if err != nil {
 		return nil
 	}
@@ -358,7 +360,7 @@ func (p *planner) propose(s *Step, content any) *Step {
 
 // verdictOf returns what the selected release does with a state file that has these bytes, under the node's feature gates.
 func (p *planner) verdictOf(file string, blob []byte) kubelet.Verdict {
-	return p.input.Judge(file, blob, p.input.Settings().FormatGates())
+	return p.input.Judge(file, blob, p.formatGates())
 }
 
 // diffContents returns the values that differ between two versions of a file, or none if either cannot be decoded. The

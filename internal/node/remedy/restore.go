@@ -16,7 +16,7 @@ const maxChance = 1e-3
 
 // restore proposes a node's file as it was before the damage, or returns nil if that cannot be determined.
 func (p *planner) restore(file string) *Step {
-	gates := slices.Collect(maps.Values(p.input.Settings().FormatGates()))
+	gates := slices.Collect(maps.Values(p.formatGates()))
 	r := restoration{
 		damaged: p.input.Files[file],
 		options: kubelet.Options{FileName: file},
