@@ -116,7 +116,7 @@ func (p *Plan) listsAsCost(risk assess.Risk) bool {
 	return change != nil && change.Lossy()
 }
 
-// Warnings describes the risks of a prepared job that every start of the kubelet has.
+// Warnings describes the risks that any start of the kubelet has on this node. The job must be prepared.
 func (j *Job) Warnings() []string {
 	if j.Plan.after == nil || j.Plan.Refused() || len(j.Plan.Files) == 0 {
 		return nil

@@ -191,8 +191,8 @@ type podResult struct {
 	// that may have got a container's role wrong. Any loss of such a pod is reported as uncertain.
 	mayKeepAssignments bool
 	rejection          *Rejection // the first one in any restart, apart from ifPluginIsLate
-	// ifPluginIsLate is the rejection of a pod without a running app container. It is a mere warning, so it must not hide
-	// another loss or a doubt.
+	// ifPluginIsLate is the rejection for a late device plugin, if the pod has no running app container. It is kept apart
+	// because it is a mere warning, and must not hide another loss or a doubt.
 	ifPluginIsLate *Rejection
 
 	moved                   bool // in at least one restart, the pod was admitted but did not keep its assignments

@@ -32,8 +32,8 @@ func changing(actions ...Action) candidate { return candidate{actions: actions} 
 // prefers other candidates.
 func givingUp(actions ...Action) candidate { return candidate{actions: actions, concedes: true} }
 
-// undoing returns a candidate that takes back a change of the configuration. setting is that change, as field=value. The note
-// does not say how to make the change, because that takes a drain, for which the kubelet has to work again.
+// undoing returns a candidate that takes back a change of the configuration. setting is that change, as field=value. The safe way
+// to make it needs a working kubelet for a drain, so the note only gives the command to ask for that way later.
 func (cmd commands) undoing(setting string, actions ...Action) candidate {
 	actions = slices.Clone(actions)
 	if !cmd.Planned { // another release may have another default

@@ -13,7 +13,7 @@ import (
 // but a drain can fail, and an edit can be mistyped.
 
 // StartCondition returns the words before a start that follows a check. If the procedure accepts a loss, the check has a bad
-// answer even if all goes well. Some nodes never get a good answer, which must not keep down a kubelet that was down already.
+// answer even if all goes well. Some nodes never get a good answer, so a kubelet that was already down does not wait for one.
 func StartCondition(acceptsLoss, wasDown bool) string {
 	switch {
 	case acceptsLoss:

@@ -12,9 +12,9 @@ import (
 type ckptCommand struct {
 	*Scenario
 	place place
-	// verb is such as "fix". args are the flags and paths that do not depend on the place, with a space before each.
+	// verb is the subcommand. args are the flags and paths that do not depend on the place, with a space before each.
 	verb, args string
-	// path is the PATH for the place inNamedDir, unless args have one.
+	// path is the PATH argument of a command whose place is inNamedDir. It is "" if args name the files.
 	path string
 	// ownSettings leaves out the user's flags that describe the node.
 	ownSettings bool
@@ -67,7 +67,7 @@ func (c ckptCommand) line(withSudo bool) string {
 	return line
 }
 
-// String returns the command as an instruction that is no step of a solution.
+// String returns the command for use in a note or a hint. For a step of a solution, see step.
 func (c ckptCommand) String() string { return c.where(c.place) + c.line(true /* withSudo */) }
 
 func (c ckptCommand) step() Action { return Action{}.running(c) }

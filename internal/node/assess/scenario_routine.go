@@ -44,8 +44,8 @@ func (s *Scenario) takeRoutineRisks(out *admission.Outcome) (routine []admission
 	return routine
 }
 
-// isPassingRisk reports whether a rejection needs a restart just as the running kubelet removes the pod, or takes it on while a
-// device plugin is late. A kubelet creates a pod's cgroup right after admission, unless it has to wait for the network.
+// isPassingRisk reports whether a pod is at risk only for a moment, because the running kubelet is removing it or has just
+// admitted it. A kubelet creates a pod's cgroup right after admission, unless it has to wait for the network.
 func (s *Scenario) isPassingRisk(loss admission.Loss) bool {
 	pod, observed := s.pods().Pod(loss.Pod), s.Node.Running
 	if pod == nil || !observed.HasRunningPods() || !observed.KubeletRuns {
@@ -64,8 +64,8 @@ func (s *Scenario) isRiskOfEveryRestart(loss admission.Loss) bool {
 	return loss.Rejection.NeedsLatePlugin() && !returnsAfterBoot && !loss.Replaced
 }
 
-// podsAtRoutineRisk returns the pods with a routine risk. In those of initializing, an init container or a sidecar runs, so a
-// rejection also ends its work. No container runs in those of idle.
+// podsAtRoutineRisk returns the pods with a routine risk. An idle pod has no running container. An initializing pod runs an init
+// container or a sidecar, whose work a rejection would end.
 func (s *Scenario) podsAtRoutineRisk() (idle, initializing []startup.Holder) {
 	for _, loss := range s.routineRisks() {
 		if pod := (startup.Holder{Pod: loss.Pod}); s.pods().Pod(loss.Pod).HasRunningContainer() {
