@@ -31,8 +31,8 @@ type Assignment struct {
 	Restarts       bool // it has ended, and seems due to run again
 	CPUs           cpuset.CPUSet
 	Memory         []kubelet.Block
-	// InFlux is set if a running kubelet has just started the container, or is removing its pod. The state files need
-	// not list such a container.
+	// InFlux is set if a running kubelet may be admitting or removing the container's pod. The state files need not list
+	// such a container.
 	InFlux bool
 	Source string // the evidence for the assignment, such as "cgroup"
 }
@@ -82,11 +82,13 @@ func (s Setup) infer(o *Observed) *Inferred {
 	}
 	pods := inf.screenPods(o.Pods, admitted, s.WholePods)
 	isStartingOrLeaving := func(pod string, ctr running.Container) bool {
-		// A pod that is deleted by force leaves allocated_pods_state before its containers end. Its absence from that file
-		// shows this only if the file is intact.
-		_, isInAllocatedState := admitted[pod]
-		isDeleted := s.Allocated != nil && !isInAllocatedState
-		return o.MayBeChanging() && (o.IsJustStarting(ctr.Created) || isDeleted)
+		// The kubelet adds a pod to allocated_pods_state after the managers have written their files. A pod that is deleted by
+		// force leaves that file before its containers end.
+		if s.Allocated != nil {
+			_, isAdmitted := admitted[pod]
+			return o.MayBeChanging() && !isAdmitted
+		}
+		return o.MayBeChanging() && o.IsJustStarting(ctr.Created)
 	}
 	inf.findSharedSets(pods, o.Shared)
 	inf.addRunning(pods, isStartingOrLeaving)

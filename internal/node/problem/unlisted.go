@@ -267,8 +267,8 @@ func (f *finder) podsLosingState(
 	return pods
 }
 
-// runningPodsWith returns the pods with a running container whose observed assignment matches. It skips containers that
-// the kubelet has just started or is removing, since the files need not list those.
+// runningPodsWith returns the pods with a running container whose observed assignment matches. It skips pods that the
+// kubelet may be admitting or removing, since the files need not list those.
 func (f *finder) runningPodsWith(matches func(startup.Assignment) bool) (pods []startup.Holder) {
 	if inferred := f.input.InferAssignments(); inferred != nil {
 		for _, c := range inferred.Assignments {
