@@ -65,7 +65,7 @@ type Options struct {
 	// ShowSecrets leaves the node's flags and configuration as they are. Otherwise they are masked as they are read.
 	ShowSecrets bool
 	// Only restricts the simulation to the manager of one kind of state file. Only that file is then read, unless
-	// Whole is set. Whole also asks the kubelet for the NUMA nodes of its devices.
+	// Whole is set.
 	Only  kubelet.Kind
 	Whole bool
 }
@@ -184,7 +184,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.snap.Booted = recordOrReplay(r, &r.facts.Booted, func() time.Time { return bootTime(r.files) })
 	r.readDrivers(ctx)
 	r.readRunning(ctx)
-	if r.opts.Whole {
+	if r.opts.Only == "" || r.opts.Whole {
 		r.snap.DeviceNodes = recordOrReplay(r, &r.facts.DeviceNodes, func() holdings.DeviceNodes { return r.askForDeviceNodes(ctx) })
 	}
 	r.snap.ReservedCgroups = recordOrReplay(r, &r.facts.Cgroups, cgroupReader{r.snap, r.files, r.opts}.readReservedCgroups)

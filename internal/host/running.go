@@ -71,6 +71,9 @@ func (r *reader) readRunning(ctx context.Context) {
 			Changed:        observed.Changed,
 		}
 		r.snap.Running.Finished, r.snap.Running.Waiting = observed.FinishedAndWaiting()
+		if len(r.snap.Running.Waiting) > 0 {
+			r.snap.FormerCPUs = r.snap.FindFormerCPUs()
+		}
 		// An empty or invalid period gives zero, which stands for the kubelet's default.
 		r.snap.Running.ReconcilePeriod, _ = time.ParseDuration(r.snap.Configured.CPUManagerReconcilePeriod)
 	}

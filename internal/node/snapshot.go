@@ -15,7 +15,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -67,9 +66,7 @@ type Snapshot struct {
 	Drivers map[string]dradriver.Checkpoint
 	// ClaimEvidence are the sockets and CDI files of the claims in dra_manager_state.
 	ClaimEvidence dradriver.Evidence
-	// DeviceNodes are the NUMA nodes of healthy devices, as the running kubelet reports them. They are read only for a
-	// whole node. DeviceNodesErr says why the kubelet did not report them.
-	DeviceNodes    holdings.DeviceNodes
+	// DeviceNodesErr says why the running kubelet did not report DeviceNodes.
 	DeviceNodesErr error
 	// Exposed is a world-readable file with environment variables of pods; "": none.
 	Exposed string

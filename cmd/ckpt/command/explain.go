@@ -125,7 +125,7 @@ func (o *explainOptions) readNodeToExplain(cmd *cobra.Command, place host.Option
 	if err != nil {
 		return report.Explained{}, assess.Unknown, err
 	}
-	flagOptions.Whole = true // read all state files, and ask the kubelet where its devices are
+	flagOptions.Whole = true // read all state files
 	result, err := o.assessNode(cmd, flagOptions, place, false /* oneOfSeveral */)
 	if err != nil {
 		return report.Explained{}, assess.Unknown, err

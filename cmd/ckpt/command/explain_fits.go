@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
@@ -34,7 +33,6 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, paths []string) error {
 	if err != nil {
 		return err
 	}
-	where.Whole = admission.NewPod(pod).NeedsDevices() // Whole also asks the kubelet for the NUMA nodes of its devices
 	result, err := o.assessNode(cmd, where, *place, false /* oneOfSeveral */)
 	if err != nil {
 		return err

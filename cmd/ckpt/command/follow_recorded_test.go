@@ -215,3 +215,20 @@ func decodeJSON(t *testing.T, text []byte, into any) {
 		t.Fatal(err)
 	}
 }
+
+// In these trials on a real cluster, a pod lost something at the kubelet's next start.
+func TestRecordedLossesAreForeseen(t *testing.T) {
+	for trial, want := range map[string]struct {
+		code int
+		text string
+	}{
+		// The CPU file lacks a container that is four seconds old.
+		"7599-049-3": {exitBad, "pinned-3a-6447fb8797-55rbt has exclusive CPUs that cpu_manager_state does not list"},
+		// The free GPUs on NUMA node 1 let another pod take the memory there.
+		"7599-018-1": {exitBad, "memory-crashes-1a-6944d89467-zt5xp may be rejected"},
+		// After a reboot with fewer CPUs, the pods fit only without their overhead.
+		"7599-106-1": {exitUndecided, "pods can now use only 5 CPUs"},
+	} {
+		says(t, "verify ../../../testdata/trials/"+trial+"/node.tar.gz", want.code, want.text)
+	}
+}

@@ -38,11 +38,10 @@ func withEntry[K comparable, V any](m map[K]V, key K, value V) map[K]V {
 // in the kubelet, anything that is assigned before the pod is rejected stays assigned.
 type attempt struct {
 	*Kubelet
-	pod  *Pod
-	free pool
-	held assignments
-	// noPlugins is set if the kubelet has just started, and no device plugin has registered yet.
-	noPlugins bool
+	pod     *Pod
+	free    pool
+	held    assignments
+	plugins pluginCase
 
 	madeNewAssignment bool // the attempt has made a new assignment
 	// possibleDeviceNodes are the NUMA nodes of the devices among which a plugin chooses, by container.

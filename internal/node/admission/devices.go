@@ -14,6 +14,15 @@ type device struct {
 	nodes mask // 0 if the device has no NUMA affinity, or none is known
 }
 
+// pluginCase is an assumption about the device plugins at the time of an admission.
+type pluginCase int
+
+const (
+	pluginsReady      pluginCase = iota // they have registered the devices that ckpt knows of
+	pluginsLate                         // the kubelet has just started, and no plugin has registered yet
+	devicesOnAllNodes                   // they have registered, and each NUMA node has some of their devices
+)
+
 type devicesByResource map[kubelet.ResourceName][]device
 
 // countDevicesOn counts the devices that are attached to any of the NUMA nodes.
@@ -77,7 +86,7 @@ func (a *attempt) podDeviceHints() []hints {
 func (a *attempt) deviceHints(requests amounts, assigned devicesByResource) (all []hints) {
 	for _, name := range a.requestedDeviceResources(requests) {
 		hasAffinity := nodesOf(a.devices[name]) != 0
-		if hasAffinity && !a.noPlugins {
+		if hasAffinity && a.plugins != pluginsLate {
 			all = append(all, a.hintsForDeviceResource(name, requests[name], assigned[name]))
 		}
 	}
@@ -98,7 +107,7 @@ func (a *attempt) hintsForDeviceResource(name kubelet.ResourceName, need int64, 
 		free, required = nil, assigned
 	}
 	searched := a.allNodes()
-	if a.narrowsDeviceHints { // from 1.36 on, hints name only the NUMA nodes that have such devices
+	if a.narrowsDeviceHints && a.plugins != devicesOnAllNodes { // from 1.36 on, hints name only the NUMA nodes that have such devices
 		searched = nodesOf(a.devices[name])
 	}
 	countingEffort := len(a.devices[name]) / cheapChecksPerStep // each count is charged to the simulation's limit of work
@@ -132,7 +141,7 @@ func (a *attempt) hintsForDeviceResource(name kubelet.ResourceName, need int64, 
 // container has its devices.
 func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 	for _, name := range a.requestedDeviceResources(c.requests) {
-		if a.noPlugins && (c.stopped || c.mayLookStopped) {
+		if a.plugins == pluginsLate && (c.stopped || c.mayLookStopped) {
 			return rejectForLatePlugin(c, name)
 		}
 		if a.held.devices[c.name][name] == nil {

@@ -49,26 +49,24 @@ type Placement struct {
 	DeviceNodes []int `json:"deviceNUMANodes,omitempty"`
 }
 
-// Fit says whether the running kubelet would admit a new pod, and where it would place it. reported are the devices
-// that this kubelet reports, or nil if it was not asked. The verdict is Unknown if it depends on a device plugin's
-// choice, or on requests that the node does not record.
-func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
-	return k.fitInto(k.poolWithoutGonePods(), k.totalRequestBounds(), pod, reported)
+// Fit says whether the running kubelet would admit a new pod, and where it would place it. The verdict is Unknown if it
+// depends on a device plugin's choice, or on requests that the node does not record.
+func (k *Kubelet) Fit(pod *Pod) Fit {
+	return k.fitInto(k.poolWithoutGonePods(), k.totalRequestBounds(), pod)
 }
 
 // FitOnEmptyNode is like [Kubelet.Fit], but for the node after all its pods have left.
-func (k *Kubelet) FitOnEmptyNode(pod *Pod, reported holdings.DeviceNodes) Fit {
+func (k *Kubelet) FitOnEmptyNode(pod *Pod) Fit {
 	noRequests := bounds{least: amounts{}, most: amounts{}}
-	return k.fitInto(k.poolWithoutAnyPods(), noRequests, pod, reported)
+	return k.fitInto(k.poolWithoutAnyPods(), noRequests, pod)
 }
 
 // fitInto returns the verdict on a new pod, given what is free and what the other pods request.
-func (k *Kubelet) fitInto(free pool, used bounds, pod *Pod, reported holdings.DeviceNodes) Fit {
-	k = new(*k) // a copy, since applyReport replaces its devices
+func (k *Kubelet) fitInto(free pool, used bounds, pod *Pod) Fit {
 	k.resetSimulation()
 	requests := pod.totalRequests()
-	free.devices = k.applyReport(reported, free.devices)
-	if err := k.checkDevicesKnown(requests, reported, free); err != nil {
+	free.devices = k.healthyDevices(free.devices)
+	if err := k.checkDevicesKnown(requests, free); err != nil {
 		k.giveUp(err)
 	}
 	// The requests of the other pods are known only within bounds. Begin with the lower bound.
@@ -76,13 +74,12 @@ func (k *Kubelet) fitInto(free pool, used bounds, pod *Pod, reported holdings.De
 	if names := k.requestedDeviceResources(requests); names != nil {
 		// The simulation takes the first free devices, but a plugin may choose any. So try again with the devices in the
 		// opposite order, and trust the answer only if it stays the same. The slices can be reversed in place, because
-		// applyReport has made new ones.
+		// healthyDevices has made new ones.
 		for _, name := range names {
 			slices.Reverse(free.devices[name])
 		}
 		reversed := k.tryNewPod(pod, free, used.least)
-		nodesKnown := reported != nil
-		k.mergeDeviceNodes(fit.Containers, reversed.Containers, nodesKnown)
+		k.mergeDeviceNodes(fit.Containers, reversed.Containers)
 		// Both results now have the same DeviceNodes, so only a difference in the verdict, the CPUs or the memory counts.
 		if reversed.Verdict != fit.Verdict || !reflect.DeepEqual(reversed.Containers, fit.Containers) {
 			k.giveUp(doubtError{PluginChooses, fmt.Sprintf("the result depends on which %s devices the plugin chooses", names[0])})
@@ -106,7 +103,7 @@ func (k *Kubelet) fitInto(free pool, used bounds, pod *Pod, reported holdings.De
 // resourceWithoutHealthyDevice returns the first requested resource whose plugin offers no healthy device, or "".
 func (k *Kubelet) resourceWithoutHealthyDevice(requests amounts) kubelet.ResourceName {
 	for _, name := range k.requestedDeviceResources(requests) {
-		if len(k.healthy[name]) == 0 {
+		if k.hasNoHealthyDevice(name) {
 			return name
 		}
 	}
@@ -114,14 +111,14 @@ func (k *Kubelet) resourceWithoutHealthyDevice(requests amounts) kubelet.Resourc
 }
 
 // checkDevicesKnown returns an error if too little is known of the devices that a new pod requests to simulate its
-// admission. reported are the devices that the running kubelet reports, or nil if it was not asked.
-func (k *Kubelet) checkDevicesKnown(requests amounts, reported holdings.DeviceNodes, free pool) error {
+// admission.
+func (k *Kubelet) checkDevicesKnown(requests amounts, free pool) error {
 	for _, name := range requests.sortedNames() {
 		_, hasPlugin := k.devices[name]
 		if !hasPlugin && inventory.IsExtended(name) {
 			return doubtError{NoPlugin, fmt.Sprintf("no device plugin on this node has registered %s", name)}
 		}
-		nodesUnknown := hasPlugin && reported[string(name)] == nil
+		nodesUnknown := hasPlugin && k.reported[string(name)] == nil
 		if nodesUnknown && k.deviceAffinityMayMatter(name, requests[name], free) {
 			return doubtError{DeviceNodesUnknown, fmt.Sprintf("ckpt lacks the NUMA nodes of the free %s devices", name)}
 		}
@@ -148,11 +145,11 @@ func (k *Kubelet) listUnchecked(requests amounts) (unchecked []string) {
 // mergeDeviceNodes takes two possible placements a and b of the same pod's containers. It sets each container's
 // DeviceNodes, in both, to the union of the two, because a device plugin may choose either.
 //
-// If nodesKnown is false, it clears DeviceNodes instead. Only a running kubelet knows the NUMA nodes of free devices.
-func (k *Kubelet) mergeDeviceNodes(a, b []Placement, nodesKnown bool) {
+// If no running kubelet has reported the NUMA nodes of free devices, it clears DeviceNodes instead.
+func (k *Kubelet) mergeDeviceNodes(a, b []Placement) {
 	for i := range min(len(a), len(b)) {
 		var either []int
-		if nodesKnown {
+		if k.reported != nil {
 			either = k.numaIDs(k.maskOf(slices.Concat(a[i].DeviceNodes, b[i].DeviceNodes)...))
 		}
 		a[i].DeviceNodes, b[i].DeviceNodes = either, either
@@ -171,34 +168,20 @@ func (k *Kubelet) deviceAffinityMayMatter(name kubelet.ResourceName, request int
 	return alignsToNUMA && enoughFree && (hasAffinity || affinityUnknown)
 }
 
-// applyReport updates the NUMA nodes and the health of k's devices from the running kubelet's report. The device
-// checkpoint lacks the NUMA nodes of free devices, and its list of healthy devices lags behind when a plugin stops.
-// applyReport returns the healthy devices in free, with their NUMA nodes.
-func (k *Kubelet) applyReport(reported holdings.DeviceNodes, free devicesByResource) devicesByResource {
-	all, healthy, freeAndHealthy := devicesByResource{}, devicesByResource{}, devicesByResource{}
-	for name := range k.devices {
-		nodesByID := reported[string(name)]
-		all[name] = k.withReportedNodes(k.devices[name], nodesByID)
-
-		isUnhealthy := func(d device) bool { return reported.IsUnhealthy(string(name), d.id) }
-		healthy[name] = slices.DeleteFunc(slices.Clone(k.healthy[name]), isUnhealthy)
-
-		// Keep only the free devices that are also in the list of healthy ones.
-		freeButUnhealthy := devicesExcept(free[name], healthy[name])
-		usable := devicesExcept(free[name], freeButUnhealthy)
-		freeAndHealthy[name] = k.withReportedNodes(usable, nodesByID)
+// healthyDevices returns new lists with those of the devices that their plugins offer. The list in the device checkpoint
+// lags behind when a plugin stops, so the running kubelet's report counts too.
+func (k *Kubelet) healthyDevices(devices devicesByResource) devicesByResource {
+	healthy := devicesByResource{}
+	for name, all := range devices {
+		unregistered := devicesExcept(all, k.registered[name])
+		isUnhealthy := func(d device) bool { return k.reported.IsUnhealthy(string(name), d.id) }
+		healthy[name] = slices.DeleteFunc(devicesExcept(all, unregistered), isUnhealthy)
 	}
-	k.devices, k.healthy = all, healthy
-	return freeAndHealthy
+	return healthy
 }
 
-// withReportedNodes returns a copy of devices in which each also has the NUMA nodes that nodesByID lists for its ID.
-func (k *Kubelet) withReportedNodes(devices []device, nodesByID map[string][]int) (located []device) {
-	for _, d := range devices {
-		d.nodes |= k.maskOf(nodesByID[d.id]...)
-		located = append(located, d)
-	}
-	return located
+func (k *Kubelet) hasNoHealthyDevice(name kubelet.ResourceName) bool {
+	return !slices.ContainsFunc(k.registered[name], func(d device) bool { return !k.reported.IsUnhealthy(string(name), d.id) })
 }
 
 // poolWithoutGonePods returns what is free once the assignments of pods that are gone are

@@ -233,7 +233,7 @@ func TestPodLimit(t *testing.T) {
 	n := weighted(t, 0, 0)
 	n.Config.MaxPods = 2
 	n.expect()
-	if fit := started(t, n.Input).Fit(NewPod(spec), nil); fit.Verdict != Rejected || fit.Rejection.Reason != "OutOfpods" {
+	if fit := started(t, n.Input).Fit(NewPod(spec)); fit.Verdict != Rejected || fit.Rejection.Reason != "OutOfpods" {
 		t.Errorf("a third pod: got %+v, want OutOfpods", fit)
 	}
 	n.Config.MaxPods = 1

@@ -36,12 +36,13 @@ type Kubelet struct {
 	settings
 	layout
 	machine  *machine.Machine
+	reported holdings.DeviceNodes
 	selector func() cpualloc.Selector
 
 	allocatable          amounts           // what all pods may request together
 	allocatableMemory    memoryTable       // what the memory manager can assign on an empty machine
 	devices              devicesByResource // all devices, free or assigned
-	healthy              devicesByResource // the devices that their plugins offer
+	registered           devicesByResource // the devices that the device checkpoint lists as healthy
 	freeAtStart          pool              // what the state files assign to no pod
 	residents            []*resident       // sorted by UID
 	podsKnown            bool              // it is known which pods exist
@@ -113,6 +114,7 @@ func New(in *startup.Input, start *startup.Result) *Kubelet {
 		allocatable: RoomOf(in, start).allocatable,
 		settings:    settingsOf(in, start.Release),
 		machine:     &in.Machine,
+		reported:    in.DeviceNodes,
 		subsets:     map[mask][]mask{},
 		layout:      newLayout(&in.Machine, reserved),
 	}
@@ -243,15 +245,15 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 	assigned := k.readDeviceEntries(st, pods)
 	k.devices = maps.Clone(assigned) // a resource may have assigned devices, but no registered ones
-	k.healthy, k.freeAtStart.devices = devicesByResource{}, devicesByResource{}
+	k.registered, k.freeAtStart.devices = devicesByResource{}, devicesByResource{}
 	for resource, ids := range st.RegisteredDevices {
 		name := kubelet.ResourceName(resource)
 		registered := map[string]mask{}
 		for _, id := range ids {
-			registered[id] = 0 // the file has the NUMA nodes of assigned devices only
+			registered[id] = k.maskOf(k.reported[resource][id]...) // the file has the NUMA nodes of assigned devices only
 		}
-		k.healthy[name] = sortedDevices(registered)
-		free := devicesExcept(k.healthy[name], assigned[name])
+		k.registered[name] = sortedDevices(registered)
+		free := devicesExcept(k.registered[name], assigned[name])
 		k.freeAtStart.devices[name] = free
 		k.devices[name] = append(k.devices[name], free...)
 	}
@@ -265,7 +267,7 @@ func (k *Kubelet) readDeviceEntries(st *kubelet.DeviceState, pods heldByPod) dev
 		nodesByID := map[string]mask{}
 		for node, ids := range e.DeviceIDs {
 			for _, id := range ids {
-				nodesByID[id] |= k.maskOf(int(node))
+				nodesByID[id] |= k.maskOf(int(node)) | k.maskOf(k.reported[e.Resource][id]...)
 			}
 		}
 		byContainer := pods.getOrAdd(e.Pod).devices

@@ -59,7 +59,7 @@ func (r *recording) simulatedRejection(t *testing.T, uid string) *Rejection {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return k.Fit(NewPod(spec), nil).Rejection
+		return k.Fit(NewPod(spec)).Rejection
 	}
 	for _, loss := range k.Restart().Losses {
 		if loss.Pod == uid && loss.Certain {

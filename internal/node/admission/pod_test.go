@@ -52,7 +52,7 @@ func FuzzFit(f *testing.F) {
 			return
 		}
 		pod := NewPod(spec)
-		if fit := k.Fit(pod, nil); fit.Containers != nil && k.overcommittedResources(pod.totalRequests()) != nil {
+		if fit := k.Fit(pod); fit.Containers != nil && k.overcommittedResources(pod.totalRequests()) != nil {
 			t.Errorf("a pod larger than the node is placed: %+v", fit)
 		}
 	})

@@ -48,8 +48,8 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 }
 
 // readmitPod simulates the admission of one pod after a restart, and adds the outcomes to the pod's result. It admits
-// the pod once for each case, always starting from free. A case is one candidate spec. A pod with devices has two cases
-// for each spec: with and without registered device plugins.
+// the pod once for each case, always starting from free. A case is one candidate spec. A pod with devices has several
+// cases for each spec, which differ in their pluginCase.
 //
 // It returns what is still free after one of the cases. restartNumber selects that case, so that consecutive restarts
 // cycle through all of them.
@@ -59,10 +59,8 @@ func (k *Kubelet) readmitPod(p *podResult, free pool, restartNumber int) pool {
 	keptWithFirstSpec := false
 	var a attempt // outside the loop, because it is large and escapes to the heap
 	for i := range cases {
-		// The cases with registered plugins come first, and then the same specs without them.
 		specIndex := i % len(p.specs)
-		noPlugins := i >= len(p.specs)
-		a = attempt{Kubelet: k, pod: p.specs[specIndex], free: free, held: p.held, noPlugins: noPlugins}
+		a = attempt{Kubelet: k, pod: p.specs[specIndex], free: free, held: p.held, plugins: pluginCase(i / len(p.specs))}
 		if !k.spendEffort(effortPerContainer * len(a.pod.containers)) {
 			break
 		}
@@ -81,13 +79,18 @@ func (k *Kubelet) readmitPod(p *podResult, free pool, restartNumber int) pool {
 }
 
 // countCases returns how many admissions of a pod have to be simulated. There is one for each spec that the pod may have.
-// If the pod uses devices, each is simulated twice: with and without registered device plugins.
+// If the pod uses devices, each spec is simulated for each pluginCase that can make a difference.
 func (k *Kubelet) countCases(p *podResult) int {
 	usesDevices := len(p.held.devices) > 0 || (len(k.devices) > 0 && p.specs[0].NeedsDevices())
-	if usesDevices {
-		return 2 * len(p.specs)
+	last := pluginsLate
+	switch {
+	case !usesDevices:
+		last = pluginsReady
+	case k.reported == nil && k.narrowsDeviceHints && k.policy == bestEffort:
+		// The NUMA nodes of free devices are not known, and this policy may use any node that has a device.
+		last = devicesOnAllNodes
 	}
-	return len(p.specs)
+	return int(last+1) * len(p.specs)
 }
 
 // firstRestart is the number of the first simulated restart.

@@ -249,8 +249,10 @@ func TestRecordedOffers(t *testing.T) {
 		for uid := range r.Rejected {
 			want = r.reason(uid)
 		}
-		fit := k.Fit(pod, pluginDevices)
-		if blind := k.Fit(pod, nil); blind.Verdict != fit.Verdict && blind.Verdict != Unknown {
+		withReport := r.question()
+		withReport.DeviceNodes = pluginDevices
+		fit := started(t, withReport).Fit(pod)
+		if blind := k.Fit(pod); blind.Verdict != fit.Verdict && blind.Verdict != Unknown {
 			t.Errorf("%s: %s without the devices' NUMA nodes, %s with them", r.Name, blind.Verdict, fit.Verdict)
 		}
 		if fit.Rejection != nil {

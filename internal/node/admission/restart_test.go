@@ -126,13 +126,13 @@ func TestNUMALimit(t *testing.T) {
 	}
 	pod := NewPod(spec)
 	k := started(t, busyNode(t, MaxNUMANodes, "restricted", []uint64{64}))
-	if out, fit := k.Restart(), k.Fit(pod, nil); out.Unknown != nil || fit.Containers == nil {
+	if out, fit := k.Restart(), k.Fit(pod); out.Unknown != nil || fit.Containers == nil {
 		t.Errorf("at the limit: %+v, %+v", out, fit)
 	}
 	for _, numa := range []int{MaxNUMANodes + 1, 34} {
 		for _, policy := range []string{"none", "best-effort", "restricted", "single-numa-node"} {
 			k = started(t, busyNode(t, numa, policy, []uint64{64}))
-			out, fit := k.Restart(), k.Fit(pod, nil)
+			out, fit := k.Restart(), k.Fit(pod)
 			if why := errTooManyNodes.Error(); !slices.Equal(out.Unknown, []UnknownOutcome{{Why: why}}) || fit.Why != why || k.subsets[k.allNodes()] != nil {
 				t.Errorf("%d NUMA nodes, %s: %+v, %+v", numa, policy, out, fit)
 			}

@@ -47,7 +47,7 @@ func describeUnhealthy(name kubelet.ResourceName, need int64) string {
 
 // deviceShortfall says why no single NUMA node has the devices that are needed.
 func (a *attempt) deviceShortfall(name kubelet.ResourceName, need int64) string {
-	if len(a.healthy[name]) == 0 {
+	if a.hasNoHealthyDevice(name) {
 		return describeUnhealthy(name, need)
 	}
 	var mostFree, largest int64

@@ -241,12 +241,12 @@ var usualOverhead = amounts{cpu: 250, memory: 160 << 20}
 // leaving room for all pods would make too many answers unknown.
 const maxSandboxedPods = 4
 
-// mayHideOverhead reports whether a pod with a cgroup may have a RuntimeClass overhead that ckpt cannot see. That is so
-// if the pod's spec is not known, and the CPU weight of its cgroup is unknown or the minimum. A BestEffort pod has the
-// minimum weight regardless of its overhead.
+// mayHideOverhead reports whether a pod without a known spec may have a RuntimeClass overhead that ckpt cannot see. That
+// is so if the pod has no cgroup yet, as after a reboot, or if the CPU weight of its cgroup is unknown or the minimum. A
+// BestEffort pod has the minimum weight regardless of its overhead.
 func (r *resident) mayHideOverhead() bool {
 	// MinMilliCPU is the smallest CPU request that the weight can stand for. It is 0 for an unknown or minimal weight.
-	return r.Spec == nil && r.Observed != nil && r.Observed.MinMilliCPU == 0
+	return r.Spec == nil && (r.AwaitsStart || (r.Observed != nil && r.Observed.MinMilliCPU == 0))
 }
 
 // unseenOverhead returns the CPU and memory to allow for RuntimeClass overhead that the node does not record. It counts

@@ -92,10 +92,10 @@ func unknownFit(why string, steps FitSteps) Fit {
 func offerPod(s *Scenario, pod *admission.Pod, advise fitAdviser) Fit {
 	q := s.startInput()
 	k := admission.New(&q, &s.Start)
-	fit := Fit{Fit: k.Fit(pod, s.Node.DeviceNodes)}
+	fit := Fit{Fit: k.Fit(pod)}
 	switch fit.Verdict {
 	case admission.Rejected:
-		fit.OnEmptyNode = k.FitOnEmptyNode(pod, s.Node.DeviceNodes)
+		fit.OnEmptyNode = k.FitOnEmptyNode(pod)
 	case admission.Unknown:
 		fit.Steps = advise.onDoubt(fit.Doubt)
 	}

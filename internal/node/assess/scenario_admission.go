@@ -21,7 +21,7 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 		if why := s.doubtAboutRequests(simulated); why != "" {
 			out.Unknown = append(out.Unknown, admission.UnknownOutcome{Why: why, OfRequests: true})
 		}
-		out.Unknown = append(out.Unknown, admission.DoubtsAfterBoot(&in, &out)...)
+		out.Unknown = append(out.Unknown, simulated.DoubtsAfterBoot(&in, &out)...)
 		s.cache.routineRisks = s.takeRoutineRisks(&out)
 	}
 	s.cache.admission = &out

@@ -2,12 +2,16 @@ package startup
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // PluginSockets says whether device plugins have sockets in the kubelet's directories for plugins.
@@ -224,4 +228,28 @@ var Resizable = []kubelet.ResourceName{"cpu", resourceMemory}
 // requestsDiffer reports whether a and b request different amounts of a resource that can be resized.
 func requestsDiffer(a, b kubelet.Requirements) bool {
 	return slices.ContainsFunc(Resizable, func(name kubelet.ResourceName) bool { return !a.Requests[name].Equal(b.Requests[name]) })
+}
+
+// FindFormerCPUs returns some CPUs that cpu_manager_state or one of its backups lists, and that are not online. The result is
+// empty if nothing shows that the machine has lost CPUs.
+func (in *Input) FindFormerCPUs() cpulist.List {
+	online := in.Machine.Online()
+	files := Files{CPUManagerState: in.Files[CPUManagerState]}
+	maps.Copy(files, in.Backups)
+	for _, file := range sorted.All(files) {
+		st, _ := in.ContentOf(CPUManagerState, file).(*kubelet.CPUState)
+		if st == nil {
+			continue
+		}
+		lists := []string{st.DefaultCPUSet}
+		for e := range holdings.Entries(st) {
+			lists = append(lists, e.CPUs)
+		}
+		for _, list := range lists {
+			if former := cpulist.Of(list).Minus(online); len(former) > 0 {
+				return former
+			}
+		}
+	}
+	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
@@ -39,6 +40,9 @@ type Input struct {
 	// Backups are earlier contents of state files. Each name is that of the state file, followed by a dot and a suffix.
 	// Backups reveal pods that were lost from a file.
 	Backups Files
+	// FormerCPUs is the result of FindFormerCPUs for the node as it was read, if pods wait to return after a boot. A
+	// simulated repair leaves it as it is.
+	FormerCPUs []int
 	// Containers are the running containers by container ID, which kubelets up
 	// to 1.36 need to read a cpu_manager_state of before 1.18.
 	Containers map[string]kubelet.ContainerRef
@@ -46,6 +50,9 @@ type Input struct {
 	Running *Running
 	// Specs are the specs of the pods, as far as static pod manifests or a list of pods provide them.
 	Specs inventory.Specs
+	// DeviceNodes are the NUMA nodes of healthy devices, as the running kubelet reports them. They are read only for a
+	// whole node.
+	DeviceNodes holdings.DeviceNodes
 	// PluginSockets helps to distinguish a lost device checkpoint from one that was never needed.
 	PluginSockets PluginSockets
 	// DRADrivers helps to tell whether an unreadable dra_manager_state may have had claims.
