@@ -71,6 +71,8 @@ type Action struct {
 	undo *Action
 	// isCordon is set if the action only keeps new pods off the node.
 	isCordon bool
+	// isUsersChange is set if the action makes a change that the user asks about.
+	isUsersChange bool
 	// includesStop is set if the instruction begins with a stop of the kubelet.
 	includesStop bool
 	// when is the phase of an action whose kind does not decide it.

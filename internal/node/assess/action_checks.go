@@ -99,7 +99,7 @@ func (g startGuard) finalCheck(earlier []Action) Action {
 
 // stopUnit returns the step that keeps a failing kubelet from restarting by itself. A start undoes it.
 func (cmd commands) stopUnit() Action {
-	a := Action{Kind: Manual, Text: "stop the kubelet's service", when: halting, undo: new(startKubeletAction())}
+	a := Action{Kind: Manual, Text: "stop the kubelet's service", when: halting, undo: new(cmd.startAction())}
 	a.note = "a failing kubelet is restarted every few seconds, so without the stop it could start before the other steps are done"
 	switch {
 	case cmd.lacksLiveEvidence(): // the kubelet may still be working with its earlier settings

@@ -84,6 +84,14 @@ func (ev evictor) howToVacate(pods []startup.Holder) string {
 // startKubeletAction returns the instruction to start the kubelet. It has no effect in a simulation.
 func startKubeletAction() Action { return Action{Kind: StartService, Text: "start the kubelet"} }
 
+// startAction returns the instruction to start a stopped kubelet with the release that the user asks about.
+func (cmd commands) startAction() Action {
+	if isOtherRelease(cmd.Node, cmd.Start.Release) {
+		return Action{Kind: StartService, Text: "install kubelet " + cmd.Start.Release + " and start it"}
+	}
+	return startKubeletAction()
+}
+
 // podBeforeActions returns what was known about a pod before any action was simulated. For an unknown pod, the result
 // has only the UID.
 func (ev evictor) podBeforeActions(uid string) *inventory.Pod {

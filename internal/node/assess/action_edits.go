@@ -167,13 +167,17 @@ func respellAction(snap *node.Snapshot, m config.Misspelling) Action {
 
 // settingActions returns the actions that make the user's --set changes in the node's configuration. It skips a change
 // if a later --set overrides it, if one of the actions in others edits the same field, or if the node already has that value.
+// An edit before the drain only brings the kubelet up, so the user's change still follows it.
 func (ed editor) settingActions(others []Action) (actions []Action) {
+	beforeDrain := filter(others, Action.preparesDrain)
+	others = slices.DeleteFunc(slices.Clone(others), Action.preparesDrain)
 	for i, setting := range ed.Settings {
 		field, value, _ := strings.Cut(setting, "=")
 		isFlag := strings.Contains(field, "-") && !strings.Contains(field, ".") // such as max-pods, not maxPods
 		isSetAgain := slices.ContainsFunc(ed.Settings[i+1:], func(later string) bool { return strings.HasPrefix(later, field+"=") })
 		isOverridden := isSetAgain && !isFlag // the values of a repeated flag can add up
-		if isOverridden || anySetsField(others, field) || ed.Node.OwnSource.Has(setting, ed.Start.Release) {
+		nodeHasValue := ed.Node.OwnSource.Has(setting, ed.Start.Release) && !anySetsField(beforeDrain, field)
+		if isOverridden || anySetsField(others, field) || nodeHasValue {
 			continue
 		}
 		switch {
@@ -196,6 +200,7 @@ func (ed editor) settingActions(others []Action) (actions []Action) {
 func asUsersChanges(actions []Action) []Action {
 	for i := range actions {
 		actions[i].Text = "apply your change: " + actions[i].Text
+		actions[i].isUsersChange = true
 	}
 	return actions
 }

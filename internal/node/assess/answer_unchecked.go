@@ -2,6 +2,7 @@ package assess
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -83,6 +84,10 @@ func (an answerer) qualifyBySettings(a *Answer) {
 	}
 	if len(nextSteps) == 0 {
 		nextSteps = []string{"try the change on a test node first"}
+	}
+	// The steps of a bad answer would otherwise apply the change as if it had been checked.
+	if slices.ContainsFunc(a.Actions, func(step Action) bool { return step.isUsersChange && !step.Instead }) {
+		a.Actions = slices.Insert(slices.Clone(a.Actions), 0, Action{Kind: Manual, Text: strings.Join(nextSteps, "; ")})
 	}
 	var clauses []string
 	for risk, names := range sorted.All(namesByRisk) {

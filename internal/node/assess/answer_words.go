@@ -109,7 +109,7 @@ func wordProblems(a *Answer) Wording {
 		w.Notes = addOnce(w.Notes, n.String())
 	}
 	w.Notes = addOnce(w.Notes, noteOnRestartByFix(a.Actions))
-	if slices.ContainsFunc(a.Actions, func(action Action) bool { return action.AllowLoss }) {
+	if a.advice.keepsUnknownFields && slices.ContainsFunc(a.Actions, func(action Action) bool { return action.AllowLoss }) {
 		w.Notes = addOnce(w.Notes, a.NoteBeforeLoss())
 	}
 	// Once the impact says which pods are in doubt after the fix, a second set of figures would only confuse.

@@ -86,7 +86,7 @@ func (ch badFileCheck) describeDamage(p problem.Problem) Problem {
 	}
 	d := Problem{damage: condition{"is " + string(p.Cause), "are " + string(p.Cause)}, cause: ch.damageCause(p)}
 	if damage := ch.Node.Verdict(p.File).Damage; damage != nil && damage.Reason == kubelet.DamageNUL && ch.restoreStep(p.File) == nil {
-		d.damage, d.cause = condition{"contains zero bytes", "contain zero bytes"}, "a power cut can leave the blocks of a file unwritten"
+		d.damage, d.cause = condition{"contains NUL bytes", "contain NUL bytes"}, "a power cut can leave the blocks of a file unwritten"
 		if len(bytes.Trim(ch.Node.Files[p.File], "\x00")) == 0 {
 			d.damage = condition{"contains only zeros", "contain only zeros"}
 		}
@@ -116,7 +116,7 @@ func mergeDamagedFiles(all []Problem) (merged []Problem) {
 func (ch badFileCheck) candidates(p problem.Problem) []candidate {
 	switch {
 	case p.Cause == problem.FileDirectory:
-		return []candidate{changing(ch.moveDirectoryAction(p.File), startKubeletAction())}
+		return []candidate{changing(ch.moveDirectoryAction(p.File), ch.command.startAction())}
 	case ch.lacksPodLevelGate(p):
 		return append([]candidate{changing(ch.edit.enableGates(kubelet.GatePodLevelResourceManagers)...)}, ch.standardCandidates(p)...)
 	}

@@ -100,7 +100,7 @@ func (ch checker) lossCandidates(p problem.Problem) (all []candidate) {
 	if change == nil && isAboutStateFile && !repairIsOnlyBlocked {
 		remove := Action{Kind: DeleteFile, File: p.File, Text: "stop the kubelet, and delete " + p.File,
 			Run: "sudo rm " + ch.command.statePath(p.File), effect: func(n *node.Snapshot) { delete(n.Files, p.File) }}
-		all = append(all, candidate{actions: []Action{remove, startKubeletAction()}, loses: ch.harmsPods(deletionAsChange(ch.Node, p.File))})
+		all = append(all, candidate{actions: []Action{remove, ch.command.startAction()}, loses: ch.harmsPods(deletionAsChange(ch.Node, p.File))})
 	}
 	return all
 }

@@ -103,7 +103,7 @@ func TestSearchAdvisesOnlyWhatHelps(t *testing.T) {
 		// The node's own value needs a repair too, which is no reason to reject the user's value.
 		"the asked field is faulty already": {tree: []treeChange{containersRun, podCPUsReserved}, Options: asking("reservedSystemCPUs=2"),
 			want: []string{`apply your change: in /var/lib/kubelet/config.yaml set reservedSystemCPUs: "2"`}, omits: []string{"correct or leave out"}},
-		"nothing helps": {tree: []treeChange{containersRun, impossibleImageGC}, facts: []factChange{serviceHasFailed},
+		"nothing helps": {tree: []treeChange{containersRun, impossibleImageGC, emptyClaimFile}, facts: []factChange{serviceHasFailed},
 			Options: asking("cpuManagerPolicy=none"), want: []string{"note: ckpt simulated these steps, and none solves the problem: sudo ckpt fix"}},
 		// A kubelet that refuses its configuration shows nothing about the admission of pods.
 		"a return to a kubelet that was not simulated": {tree: []treeChange{containersRun, wholeCoresOnly, impossibleImageGC}, owner: "DaemonSet",
@@ -111,6 +111,8 @@ func TestSearchAdvisesOnlyWhatHelps(t *testing.T) {
 			want: []string{"fix: keep the DaemonSet of prod/cache-0 off this node"}, omits: []string{"comes back"}},
 	})
 }
+
+func emptyClaimFile(n *fakenode.Node) { n.Files["dra_manager_state"] = []byte{} }
 
 func TestManyUnknownGatesAreRemovedInOneStep(t *testing.T) {
 	effort.Long(t)

@@ -3,6 +3,7 @@ package assess
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -132,12 +133,23 @@ func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) 
 	costless := newSearch(installed)
 	costless.onlyFree = true
 	repair := costless.cheapestFrom(plan{})
-	if repair == nil || !repair.isVerifiable() || len(repair.lossyChanges()) > 0 {
+	isOtherFault := func(o obstacle) bool { return !isConfigProblem(o.Problem) }
+	switch {
+	case repair == nil && !slices.ContainsFunc(costless.obstacles(costless.node), isOtherFault):
+		repair = costless.leftToOperator() // ckpt knows no right value, but the check before the start covers the correction
+	case repair == nil || !repair.isVerifiable() || len(repair.lossyChanges()) > 0:
 		return nil, false
 	}
 	needs = slices.DeleteFunc(repair.actions(), Action.isFix) // ckpt fix is added again below
-	if slices.ContainsFunc(needs, x.node.edit.editsAskedField) {
-		return nil, false // the repair and --set would give one field two values, which cannot be simulated
+	for i, a := range needs {
+		setsWholeField := func(setting string) bool { return strings.HasPrefix(setting, a.Field+"=") }
+		switch {
+		case !x.node.edit.editsAskedField(a):
+		case slices.ContainsFunc(x.node.Settings, setsWholeField):
+			needs[i].edit = nil // the user's change replaces this value after the drain
+		default:
+			return nil, false // the repair and --set each change a part of the field, which cannot be simulated
+		}
 	}
 	// The action of ckpt fix has no effect function, because nothing is normally simulated after it. Here the drain follows,
 	// so give it one that writes the repaired files.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
@@ -28,6 +29,8 @@ type solution struct {
 	doubtAfterFix *gap.Gap
 	// runningInit is the warning about init containers that the start after the actions may end, or nil.
 	runningInit *problem.Problem
+	// keepsUnknownFields is set if the configuration has unknown fields that the actions do not correct.
+	keepsUnknownFields bool
 	// simulated is set if the simulation has shown that the actions solve all problems, with only these costs.
 	simulated bool
 }
@@ -44,6 +47,7 @@ func (x *search) solve() solution {
 	}
 	best.steps = slices.DeleteFunc(slices.Clone(best.steps), best.isPreemptedByEviction)
 	out := solution{simulated: best.isProven()}
+	out.keepsUnknownFields = slices.ContainsFunc(best.prepared.problems(), func(p problem.Problem) bool { return isOneOf(p, finding.FieldsIgnored) })
 	fixActions := out.adviseFix(best)
 	closingActions := out.addActions(best, fixActions)
 	out.addProblems(best, fixActions, closingActions)
@@ -333,6 +337,9 @@ func (x *search) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 // settingsCorrectedBy returns the --set changes whose values a step edits, or asks the operator to correct.
 func (x *search) settingsCorrectedBy(st step) (settings []string) {
 	for _, a := range st.actions {
+		if a.preparesDrain() { // it corrects the node's own configuration
+			continue
+		}
 		if a.edit != nil {
 			settings = append(settings, x.node.settingsOf(a.Field)...)
 		} else if a.Kind == CorrectConfig {
