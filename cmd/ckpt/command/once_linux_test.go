@@ -23,7 +23,7 @@ func afterPowerCut(t *testing.T) {
 func TestRepairAfterAPowerCutSaysEachThingOnce(t *testing.T) {
 	const lookForRejected = "once the node is Ready, look for rejected pods: kubectl get pods -A --field-selector status.phase=Failed,spec.nodeName=node-07\n"
 	for unit, ending := range effort.FewOf(1, map[string]string{
-		"":              "  next   " + lookForRejected,
+		"":              "  next   start the kubelet\n  note   " + lookForRejected,
 		"inactive dead": "  next   sudo systemctl start kubelet\n  note   " + lookForRejected,
 	}) {
 		t.Run(unit, func(t *testing.T) {
@@ -51,7 +51,7 @@ func TestOnlyFilesWithTheSameFaultShareARow(t *testing.T) {
 		clear(n.Files[fakenode.MemoryFile][64:])
 	})
 	says(t, "verify --root host", exitBad, "3 state files are damaged", "dra_manager_state and cpu_manager_state are empty\n",
-		"memory_manager_state contains zero bytes: a power cut")
+		"memory_manager_state contains NUL bytes: a power cut")
 }
 
 // A kubelet that is down cannot drain its node. The suggested command has the steps for a kubelet that works again.

@@ -166,6 +166,7 @@ func TestManyNodesListOnlyRunningInitContainers(t *testing.T) {
 	t.Chdir(archives)
 	says(t, "verify idle.tar.gz init.tar.gz", exitGood, "Both kubelets will start", "1 node has warnings", "(init.tar.gz):\n  problem  "+initWarning)
 	says(t, "verify idle.tar.gz damaged.tar.gz", exitBad, "impact   "+initWarning)
+	says(t, "verify idle.tar.gz init.tar.gz --strict", exitBad, "Both kubelets will start", "2 nodes have warnings")
 	says(t, "verify idle.tar.gz init.tar.gz damaged.tar.gz", exitBad, "1 node has warnings. 1 node passed the check.")
 	says(t, "verify -o tsv idle.tar.gz init.tar.gz", exitGood, "\tgood\t\t1.36\t\t\n", "\tgood\t\t1.36\t"+initWarning)
 }
@@ -209,6 +210,10 @@ func TestManyInitContainersStayWithinTheRateLimit(t *testing.T) {
 			return
 		}
 		tokens--
+		if !strings.HasSuffix(r.URL.Path, "/Get") {
+			w.Header().Set("Grpc-Status", "12") // Unimplemented
+			return
+		}
 		request, _ := io.ReadAll(r.Body)
 		const header = 5 // of a gRPC message; the pod's name follows in field 1, as in the response
 		name := request[header : header+2+int(request[header+1])]

@@ -114,6 +114,11 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 	if runningInit != nil && told.Outcome != Good {
 		row.impact = append(slices.Clip(row.impact), runningInit.Message)
 	}
+	// The summary qualifies its "will start" if any good answer is not confirmed by a running kubelet.
+	isConfirmed := a.result != nil && a.result.Main.Basis == assess.ByRunningKubelet
+	if !isConfirmed && (told.Outcome == Good || a.isBadOnlyByWarnings()) {
+		n.onlySimulated = true
+	}
 	switch {
 	case a.isBadOnlyByWarnings(), told.Outcome == Good && hasMismatches:
 		n.warned = append(n.warned, row.withWarnings(a.warningMessages(), a.warningHints()))
@@ -123,10 +128,6 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 		}
 		if len(a.Files) == 0 {
 			n.withoutStateFiles++
-		}
-		// The summary qualifies its "will start" if any good answer is not confirmed by a running kubelet.
-		if a.result == nil || a.result.Main.Basis != assess.ByRunningKubelet {
-			n.onlySimulated = true
 		}
 	case told.Outcome == Unknown && told.Unseen: // the machine is not known, as in a copy without /sys
 		n.withoutSys++
@@ -368,7 +369,7 @@ func (n *Nodes) goodNodes(unknown int) int {
 // comes first. It returns "" if there is nothing to say about that. unknown is the number of nodes that could not be
 // checked, without the copies that only lack /sys.
 func (n *Nodes) mainSentence(unknown int, wholeInputRead bool) string {
-	good := n.goodNodes(unknown)
+	good := n.goodNodes(unknown) + len(n.warned) // the kubelet of a node with warnings starts too
 	switch {
 	case len(n.notStarting) > 0:
 		return fmt.Sprintf("%d of %d kubelets will not start", len(n.notStarting), n.total)
