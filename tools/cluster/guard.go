@@ -82,6 +82,7 @@ func (b *bench) observeWithoutRestart(before view) (outcome, error) {
 	if !works {
 		return outcome{Error: b.lastError()}, nil
 	}
+	after.assigned = before.assigned // the kubelet still has them in memory, even if a file is damaged
 	return b.outcomeOf(compare(before, after), after), nil
 }
 

@@ -144,7 +144,7 @@ func (b *bench) hasEnded(service string) bool {
 func (b *bench) lastError() (last string) {
 	text, _ := os.ReadFile(b.path(b.node, "kubelet.log"))
 	for line := range strings.Lines(string(text)) {
-		if strings.HasPrefix(line, "E") || strings.HasPrefix(line, "panic:") {
+		if strings.HasPrefix(line, "E") || strings.HasPrefix(line, "panic:") || strings.HasPrefix(line, "fatal error:") {
 			last = strings.TrimSpace(line)
 		}
 	}
@@ -236,7 +236,8 @@ func (b *bench) steadyView() (v view, err error) {
 			last, since = now, time.Now()
 		}
 		quiet := time.Since(since)
-		if quiet > catchUpLimit || (quiet > quietPeriod && v.reconciled() && !v.hasStaleCPUs) {
+		hasCaughtUp := v.reconciled() && !v.hasStaleCPUs && !slices.ContainsFunc(slices.Collect(maps.Values(v.pods)), pod.isBeingRejected)
+		if quiet > catchUpLimit || (quiet > quietPeriod && hasCaughtUp) {
 			return nil
 		}
 		return errors.New("it still changes")

@@ -25,9 +25,9 @@ type pod struct {
 		}
 	}
 	Status struct {
-		Phase, Reason, Message, QOSClass         string
-		Conditions                               []struct{ Type, Reason string }
-		ContainerStatuses, InitContainerStatuses []container
+		Phase, Reason, Message, QOSClass, StartTime string
+		Conditions                                  []struct{ Type, Reason string }
+		ContainerStatuses, InitContainerStatuses    []container
 	}
 }
 
@@ -51,7 +51,7 @@ func (p pod) containers() []container {
 func (p pod) lasts(name string) bool {
 	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
 		if c.Name == name {
-			return c.Command == nil || name == gatedContainer
+			return c.Command == nil || name == gatedContainer || name == restartedContainer
 		}
 	}
 	return false
@@ -61,6 +61,12 @@ func (p pod) lasts(name string) bool {
 func (p pod) live() bool {
 	starting := p.Status.Phase == "Pending" && p.Spec.NodeName != ""
 	return starting || p.Status.Phase == "Running"
+}
+
+// isBeingRejected reports whether the kubelet has rejected a pod, and has yet to report it as failed. Until its containers
+// have stopped, such a pod keeps its phase, but has no container statuses.
+func (p pod) isBeingRejected() bool {
+	return p.live() && p.Status.StartTime != "" && len(p.containers()) == 0
 }
 
 // isBare reports whether a pod has not ended, and neither a controller nor a manifest would replace it.
