@@ -21,7 +21,7 @@ sed -i 's/SystemdCgroup = true/SystemdCgroup = false/' /etc/containerd/config.to
 # With mismatched drivers, containers restart by themselves, so the kubelet's own file is the oracle.
 check 'cgroupDriver: systemd with SystemdCgroup = false' '
 	await all_pods Running; systemctl stop kubelet; cpusets; cp $CPU .; : >$CPU
-	exits 0 ckpt fix --yes; says "rebuild it"; cmp $CPU cpu_manager_state'
+	exits 0 ckpt fix --yes; says "rebuild the entries"; cmp $CPU cpu_manager_state'
 sed -i 's/cgroupDriver: systemd/cgroupDriver: cgroupfs/' $K/config.yaml
 
 #boot
