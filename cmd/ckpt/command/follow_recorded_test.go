@@ -232,3 +232,12 @@ func TestRecordedLossesAreForeseen(t *testing.T) {
 		says(t, "verify ../../../testdata/trials/"+trial+"/node.tar.gz", want.code, want.text)
 	}
 }
+
+// On these real nodes, a running pod needs the memory of both NUMA nodes. The kubelet rejected it after ckpt fix had switched
+// the policy on, and had made entries for a waiting pod.
+func TestEntriesForWaitingPodsDoNotHideARejection(t *testing.T) {
+	const trials = "verify ../../../testdata/trials/"
+	says(t, trials+"9061-004-1/node.tar.gz", exitBad, "undo the change")
+	says(t, trials+`9061-105-1/node.tar.gz --set memoryManagerPolicy=Static --set reservedMemory=[{"limits":{"memory":"1Gi"},"numaNode":0}]`,
+		exitBad, "awkward-1a will be rejected", "kubectl drain")
+}

@@ -52,7 +52,7 @@ type Kubelet struct {
 	containerHashChanged bool              // this release considers all containers of the previous release changed
 	statusesLackRequests bool              // the previous kubelet has written no requests into the statuses of pods
 	usesAllocations      bool              // admission follows allocated_pods_state, and resizing follows actuated_pods_state
-	hasEmptyManager      bool              // the CPU or memory manager has a static policy, and no entries
+	hasEmptyManager      bool              // the CPU or memory manager has a static policy, and no entry of a fully running pod
 
 	subsets map[mask][]mask // the cached results of subsetsOf
 	effort  int             // the steps of work that the current simulation has done; see spendEffort
@@ -144,11 +144,23 @@ func New(in *startup.Input, start *startup.Result) *Kubelet {
 	if st := in.DeviceState(); st != nil {
 		k.readDevices(st, pods)
 	}
-	cpuManagerEmpty := k.staticCPUs && len(start.CPU.Entries) == 0
-	memoryManagerEmpty := k.staticMemory && len(start.Memory.Entries) == 0
-	k.hasEmptyManager = cpuManagerEmpty || memoryManagerEmpty
+	hasCPUEntries, hasMemoryEntries := entriesOfRunningPods(in.Inventory(), pods)
+	k.hasEmptyManager = (k.staticCPUs && !hasCPUEntries) || (k.staticMemory && !hasMemoryEntries)
 	k.readPods(in, pods)
 	return k
+}
+
+// entriesOfRunningPods reports whether the CPU and the memory manager have an entry of a pod whose containers all run. Other
+// entries do not show that a policy was in force when the pods were admitted, because ckpt fix makes them too.
+func entriesOfRunningPods(inv *inventory.Inventory, held heldByPod) (hasCPUs, hasMemory bool) {
+	isStopped := func(c inventory.Container) bool { return c.Role != inventory.Init && c.State.IsStopped() }
+	for _, p := range inv.Pods {
+		if !slices.ContainsFunc(p.Containers, isStopped) {
+			hasCPUs = hasCPUs || len(held[p.UID].cpus) > 0
+			hasMemory = hasMemory || len(held[p.UID].memory) > 0
+		}
+	}
+	return hasCPUs, hasMemory
 }
 
 // giveUp marks the answer of the current simulation as unknown, and records err as the reason. Only the first reason is

@@ -234,8 +234,8 @@ func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
 // dependsOnHiddenPodLevel reports whether a pod's simulated rejection by the CPU or memory manager may be wrong, because
 // the pod may have pod-level resources that nothing records. The managers would skip such a pod instead of rejecting it.
 //
-// Such resources cannot be ruled out if the pod's requests are not recorded, and one of the managers has no entries at
-// all. The pod may then lack entries either because they were lost, or because it never had any.
+// Such resources cannot be ruled out if the pod's requests are not recorded, and one of the managers has no entry of
+// a running pod. The pod may then lack entries either because they were lost, or because it never had any.
 func (k *Kubelet) dependsOnHiddenPodLevel(p *podResult) bool {
 	if p.rejection == nil || p.rejection.NeedsLatePlugin() || p.rejection.Cause == Overcommitted {
 		return false // the CPU and memory managers have not rejected the pod
