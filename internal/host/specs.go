@@ -148,7 +148,8 @@ func (r *reader) podEvidence() inventory.Evidence {
 	for uid := range allocatedPods(r.snap) {
 		evidence.Known[uid] = true
 	}
-	if !r.snap.Running.ListsAllPods() {
+	isEmptyNode := r.snap.Running.Idle() && r.snap.Live && !r.snap.SOS // a copy may just lack the pods' directories
+	if !r.snap.Running.ListsAllPods() && !isEmptyNode {
 		return evidence
 	}
 	// Waiting and finished pods have a directory on the node, but no cgroup.

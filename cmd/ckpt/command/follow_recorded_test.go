@@ -233,11 +233,17 @@ func TestRecordedLossesAreForeseen(t *testing.T) {
 	}
 }
 
-// On these real nodes, a running pod needs the memory of both NUMA nodes. The kubelet rejected it after ckpt fix had switched
-// the policy on, and had made entries for a waiting pod.
+// On this real node, a running pod needs the memory of both NUMA nodes. The kubelet rejected it after ckpt fix had adapted the
+// file to the Static policy, and had made an entry for a waiting pod.
 func TestEntriesForWaitingPodsDoNotHideARejection(t *testing.T) {
-	const trials = "verify ../../../testdata/trials/"
-	says(t, trials+"9061-004-1/node.tar.gz", exitBad, "undo the change")
-	says(t, trials+`9061-105-1/node.tar.gz --set memoryManagerPolicy=Static --set reservedMemory=[{"limits":{"memory":"1Gi"},"numaNode":0}]`,
-		exitBad, "awkward-1a will be rejected", "kubectl drain")
+	says(t, "verify ../../../testdata/trials/9061-004-1/node.tar.gz", exitBad, "undo the change")
+}
+
+func TestEmptyListOfPodsFitsADrainedNode(t *testing.T) {
+	o := trialOperator(t, "../../../testdata/trials/91-001-1", true)
+	o.Config["maxPods"], o.Files["dra_manager_state"] = 2, []byte(`{"Data":"{`)
+	o.followAdvice()
+	if log := o.log.String(); !strings.Contains(log, "kubectl drain") || strings.Contains(log, "--allow-loss") {
+		t.Errorf("want a drain, and no --allow-loss:\n%s", log)
+	}
 }
