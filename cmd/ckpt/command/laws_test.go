@@ -234,7 +234,9 @@ func TestLessEvidenceNoFalseClaim(t *testing.T) {
 				changes = adapted(t, s, dir)
 			})
 			for _, file := range changes {
-				if !slices.Contains(adapted(t, s, dir), file) {
+				// Without a policy, only the containers could show that an empty file once had assignments.
+				isEmptyWithoutPolicy := file == fakenode.CPUFile && len(n.Files[file]) == 0 && n.Config["cpuManagerPolicy"] == nil
+				if !isEmptyWithoutPolicy && !slices.Contains(adapted(t, s, dir), file) {
 					t.Errorf("only without %s, fix changes %s", part, file)
 				}
 			}

@@ -101,6 +101,9 @@ func libraryAgrees(t *testing.T, path string, o preflight.Options) {
 	}
 	var want []preflight.Action
 	for _, a := range said.Answers[0].Actions {
+		if a.Command == "ckpt fix "+path { // only the command offers to repair a copy in place
+			a.Text, a.Command = "on the node: sudo ckpt fix", "ckpt fix"
+		}
 		if !a.Instead {
 			want = append(want, preflight.Action{Kind: preflight.ActionKind(a.Kind), Text: a.Text, File: a.File, Field: a.Field, Value: a.Value, Command: a.Command, Lossy: a.AllowLoss})
 		}

@@ -26,7 +26,8 @@ func (o *operator) takeSteps(said advice) {
 	isFailing := !o.kubeletRuns && !said.starts && len(o.question) == 0
 	for i, a := range steps {
 		o.take(a, said)
-		isFailing = isFailing && !isStop(a) && !isStart(a) && a.Kind != assess.RunFix
+		stopsFirst := strings.HasPrefix(a.Text, "stop the kubelet and ")
+		isFailing = isFailing && !isStop(a) && !stopsFirst && !isStart(a) && a.Kind != assess.RunFix
 		if !isFailing || !slices.ContainsFunc(steps[i+1:], isRepair) {
 			continue
 		}
