@@ -85,7 +85,10 @@ func withoutSpace(text string) string { return strings.Join(strings.Fields(text)
 
 func (r *run) plans(step string) bool { return strings.Contains("\n"+r.plan, "\n  "+step+" ") }
 
-func (r *run) plansFor(name, words string) bool { return matches(r.plan, path.Base(name)+": .*"+words) }
+// plansFor reports whether the plan has these words in the row of a file, which may name other files too.
+func (r *run) plansFor(name, words string) bool {
+	return matches(r.plan, path.Base(name)+`[\w, ]*: .*`+words)
+}
 
 // namesPod reports whether text has a pod's name, or the start of its UID.
 func (n *node) namesPod(text, uid string) bool {
