@@ -103,7 +103,7 @@ func (k *Kubelet) fitInto(free pool, used bounds, pod *Pod) Fit {
 // resourceWithoutHealthyDevice returns the first requested resource whose plugin offers no healthy device, or "".
 func (k *Kubelet) resourceWithoutHealthyDevice(requests amounts) kubelet.ResourceName {
 	for _, name := range k.requestedDeviceResources(requests) {
-		if k.hasNoHealthyDevice(name) {
+		if len(k.healthy[name]) == 0 {
 			return name
 		}
 	}
@@ -168,20 +168,14 @@ func (k *Kubelet) deviceAffinityMayMatter(name kubelet.ResourceName, request int
 	return alignsToNUMA && enoughFree && (hasAffinity || affinityUnknown)
 }
 
-// healthyDevices returns new lists with those of the devices that their plugins offer. The list in the device checkpoint
-// lags behind when a plugin stops, so the running kubelet's report counts too.
+// healthyDevices returns new lists that have only the healthy ones of these devices.
 func (k *Kubelet) healthyDevices(devices devicesByResource) devicesByResource {
 	healthy := devicesByResource{}
 	for name, all := range devices {
-		unregistered := devicesExcept(all, k.registered[name])
-		isUnhealthy := func(d device) bool { return k.reported.IsUnhealthy(string(name), d.id) }
-		healthy[name] = slices.DeleteFunc(devicesExcept(all, unregistered), isUnhealthy)
+		unhealthy := devicesExcept(all, k.healthy[name])
+		healthy[name] = devicesExcept(all, unhealthy)
 	}
 	return healthy
-}
-
-func (k *Kubelet) hasNoHealthyDevice(name kubelet.ResourceName) bool {
-	return !slices.ContainsFunc(k.registered[name], func(d device) bool { return !k.reported.IsUnhealthy(string(name), d.id) })
 }
 
 // poolWithoutGonePods returns what is free once the assignments of pods that are gone are

@@ -42,7 +42,7 @@ type Kubelet struct {
 	allocatable          amounts           // what all pods may request together
 	allocatableMemory    memoryTable       // what the memory manager can assign on an empty machine
 	devices              devicesByResource // all devices, free or assigned
-	registered           devicesByResource // the devices that the device checkpoint lists as healthy
+	healthy              devicesByResource // the devices that their plugins offer
 	freeAtStart          pool              // what the state files assign to no pod
 	residents            []*resident       // sorted by UID
 	podsKnown            bool              // it is known which pods exist
@@ -52,7 +52,7 @@ type Kubelet struct {
 	containerHashChanged bool              // this release considers all containers of the previous release changed
 	statusesLackRequests bool              // the previous kubelet has written no requests into the statuses of pods
 	usesAllocations      bool              // admission follows allocated_pods_state, and resizing follows actuated_pods_state
-	hasEmptyManager      bool              // the CPU or memory manager has a static policy, and no entry of a fully running pod
+	hasEmptyManager      bool              // the CPU or memory manager has a static policy, and no entry for a running pod
 
 	subsets map[mask][]mask // the cached results of subsetsOf
 	effort  int             // the steps of work that the current simulation has done; see spendEffort
@@ -150,8 +150,9 @@ func New(in *startup.Input, start *startup.Result) *Kubelet {
 	return k
 }
 
-// entriesOfRunningPods reports whether the CPU and the memory manager have an entry of a pod whose containers all run. Other
-// entries do not show that a policy was in force when the pods were admitted, because ckpt fix makes them too.
+// entriesOfRunningPods reports whether the CPU and the memory manager have an entry for a running pod. That shows that the
+// policy was in force when the pod was admitted. A pod with a stopped app container or sidecar does not count, because
+// ckpt fix may have made its entries.
 func entriesOfRunningPods(inv *inventory.Inventory, held heldByPod) (hasCPUs, hasMemory bool) {
 	isStopped := func(c inventory.Container) bool { return c.Role != inventory.Init && c.State.IsStopped() }
 	for _, p := range inv.Pods {
@@ -257,15 +258,17 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 	assigned := k.readDeviceEntries(st, pods)
 	k.devices = maps.Clone(assigned) // a resource may have assigned devices, but no registered ones
-	k.registered, k.freeAtStart.devices = devicesByResource{}, devicesByResource{}
+	k.healthy, k.freeAtStart.devices = devicesByResource{}, devicesByResource{}
 	for resource, ids := range st.RegisteredDevices {
 		name := kubelet.ResourceName(resource)
 		registered := map[string]mask{}
 		for _, id := range ids {
 			registered[id] = k.maskOf(k.reported[resource][id]...) // the file has the NUMA nodes of assigned devices only
 		}
-		k.registered[name] = sortedDevices(registered)
-		free := devicesExcept(k.registered[name], assigned[name])
+		listed := sortedDevices(registered)
+		free := devicesExcept(listed, assigned[name])
+		// The file lags behind when a plugin stops, so the running kubelet's report counts too.
+		k.healthy[name] = slices.DeleteFunc(listed, func(d device) bool { return k.reported.IsUnhealthy(resource, d.id) })
 		k.freeAtStart.devices[name] = free
 		k.devices[name] = append(k.devices[name], free...)
 	}

@@ -97,7 +97,7 @@ func rejectEmptySharedPool(what string) *Rejection {
 // rejectForDevices returns the device manager's rejection of a container that finds too few devices.
 func (k *Kubelet) rejectForDevices(name kubelet.ResourceName, need int64, free int) *Rejection {
 	detail := fmt.Sprintf("it needs %s, but %s", formatAmount(name, need), describeFree(free))
-	if k.hasNoHealthyDevice(name) {
+	if len(k.healthy[name]) == 0 {
 		detail = describeUnhealthy(name, need)
 	}
 	return &Rejection{Cause: Shortage, Reason: reasonUnexpected, Detail: detail}

@@ -234,7 +234,7 @@ func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
 // dependsOnHiddenPodLevel reports whether a pod's simulated rejection by the CPU or memory manager may be wrong, because
 // the pod may have pod-level resources that nothing records. The managers would skip such a pod instead of rejecting it.
 //
-// Such resources cannot be ruled out if the pod's requests are not recorded, and one of the managers has no entry of
+// Such resources cannot be ruled out if the pod's requests are not recorded, and one of the managers has no entry for
 // a running pod. The pod may then lack entries either because they were lost, or because it never had any.
 func (k *Kubelet) dependsOnHiddenPodLevel(p *podResult) bool {
 	if p.rejection == nil || p.rejection.NeedsLatePlugin() || p.rejection.Cause == Overcommitted {

@@ -47,7 +47,7 @@ func describeUnhealthy(name kubelet.ResourceName, need int64) string {
 
 // deviceShortfall says why no single NUMA node has the devices that are needed.
 func (a *attempt) deviceShortfall(name kubelet.ResourceName, need int64) string {
-	if a.hasNoHealthyDevice(name) {
+	if len(a.healthy[name]) == 0 {
 		return describeUnhealthy(name, need)
 	}
 	var mostFree, largest int64

@@ -136,20 +136,21 @@ func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) 
 	isOtherFault := func(o obstacle) bool { return !isConfigProblem(o.Problem) }
 	switch {
 	case repair == nil && !slices.ContainsFunc(costless.obstacles(costless.node), isOtherFault):
-		repair = costless.leftToOperator() // ckpt knows no right value, but the check before the start covers the correction
+		// ckpt does not know the right values, so the operator has to choose them. ckpt verify checks them before the start.
+		repair = costless.leftToOperator()
 	case repair == nil || !repair.isVerifiable() || len(repair.lossyChanges()) > 0:
 		return nil, false
 	}
 	needs = slices.DeleteFunc(repair.actions(), Action.isFix) // ckpt fix is added again below
 	for i, a := range needs {
+		if !x.node.edit.editsAskedField(a) {
+			continue
+		}
 		setsWholeField := func(setting string) bool { return strings.HasPrefix(setting, a.Field+"=") }
-		switch {
-		case !x.node.edit.editsAskedField(a):
-		case slices.ContainsFunc(x.node.Settings, setsWholeField):
-			needs[i].edit = nil // the user's change replaces this value after the drain
-		default:
+		if !slices.ContainsFunc(x.node.Settings, setsWholeField) {
 			return nil, false // the repair and --set each change a part of the field, which cannot be simulated
 		}
+		needs[i].edit = nil // the edit need not be simulated, because the user's change replaces its value after the drain
 	}
 	// The action of ckpt fix has no effect function, because nothing is normally simulated after it. Here the drain follows,
 	// so give it one that writes the repaired files.

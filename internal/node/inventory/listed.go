@@ -66,7 +66,7 @@ func (node Evidence) whyIncomplete(listed []*Spec) (why string, disputed []strin
 		}
 	}
 	switch {
-	case len(listed) == 0 && len(node.Cgroups)+len(node.Waiting) > 0: // a drained node may really have none
+	case len(listed) == 0 && len(node.Cgroups)+len(node.Waiting) > 0: // an empty list is right for a node without pods
 		return "it has no pod of this node", nil
 	case missing != nil:
 		return "it lacks pods that run on the node", slices.Sorted(slices.Values(missing))

@@ -3,6 +3,7 @@ package startup
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
@@ -40,9 +41,9 @@ type Input struct {
 	// Backups are earlier contents of state files. Each name is that of the state file, followed by a dot and a suffix.
 	// Backups reveal pods that were lost from a file.
 	Backups Files
-	// FormerCPUs is the result of FindFormerCPUs for the node as it was read, if pods wait to return after a boot. A
-	// simulated repair leaves it as it is.
-	FormerCPUs []int
+	// FormerCPUs are some CPUs that the machine has lost, and are set only if pods wait to return after a boot. They are kept
+	// here because a simulated repair removes them from Files.
+	FormerCPUs cpulist.List
 	// Containers are the running containers by container ID, which kubelets up
 	// to 1.36 need to read a cpu_manager_state of before 1.18.
 	Containers map[string]kubelet.ContainerRef
