@@ -16,7 +16,17 @@ func (r *Result) PassingObjections() (pods []string) {
 		return nil
 	}
 	if r.Outcome == Unknown && n.PodsInFlux {
-		pods = append(pods, "")
+		// Each pod gets its own wait, so name the pods where possible.
+		if n.Running != nil {
+			for _, p := range slices.Concat(n.Running.Pods, n.Running.Shared) {
+				if p.Unknown != "" {
+					pods = append(pods, p.UID)
+				}
+			}
+		}
+		if len(pods) == 0 {
+			pods = append(pods, "")
+		}
 	}
 	// A pod that is deleted by force loses its entries one file after another, while its containers still run.
 	for _, p := range a.found {

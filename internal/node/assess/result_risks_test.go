@@ -131,6 +131,10 @@ func TestWhichPodsAreWorthAWait(t *testing.T) {
 		n.Running, n.PodsInFlux = nil, true
 		n.Gaps.Add(gap.Pods, "", errors.New("a container has no record"))
 	}
+	noCgroupYet := func(n resultNode) {
+		n.Running.Pods[0].Unknown, n.PodsInFlux = "its cgroup was not found", true
+		n.Gaps.Add(gap.Pods, "", errors.New("a container has no cgroup"))
+	}
 	ending := func(n resultNode) {
 		n.app().Runs = false
 		n.leaveNoRoom()
@@ -141,6 +145,7 @@ func TestWhichPodsAreWorthAWait(t *testing.T) {
 		want    []string
 	}{
 		"a container is being created":        {[]resultChange{inFlux}, []string{""}},
+		"a known pod lacks a cgroup":          {[]resultChange{noCgroupYet}, pod},
 		"a new init container":                {[]resultChange{inInit, resultNode.justStarted}, pod},
 		"an old init container":               {[]resultChange{inInit}, nil},
 		"a new container of an unknown role":  {[]resultChange{resultNode.awaitTrainer, resultNode.justStarted}, pod},
