@@ -66,7 +66,8 @@ func ObservedConfig(in *startup.Input) config.Config {
 			reserved[string(memory)] = fmt.Sprint(in.Machine.MemoryCapacity - podsCgroup.Memory)
 		}
 	}
-	return config.Config{SystemReserved: reserved}
+	// A kubelet did start with the earlier configuration, although the default of 1.35 and later refuses cgroup v1.
+	return config.Config{SystemReserved: reserved, FailCgroupV1: new(false)}
 }
 
 // OutgrowsObservedReservation reports whether the configuration reserves more memory than the running node does. If so,
