@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -144,11 +145,30 @@ func makePodsGroup() error {
 		return err
 	}
 	for _, h := range all {
-		if err := os.Mkdir(filepath.Join(groups, h.name, "kubepods"), 0o755); err != nil {
+		dir := filepath.Join(groups, h.name, "kubepods")
+		if err := os.Mkdir(dir, 0o755); err != nil {
 			return err
+		}
+		if h.name == "cpuset" {
+			if err := acceptAnyCPUs(dir); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+// acceptAnyCPUs covers the list of CPUs of a cgroup v1 group with an ordinary file. A kubelet without a CPU policy writes all
+// its CPUs there. If the kernel refused them, the kubelet would not go on to set the group's CPU weight and memory limit.
+func acceptAnyCPUs(dir string) error {
+	const cover = "/run/kubepods.cpus"
+	parent := filepath.Dir(dir)
+	return errors.Join(
+		copyFile(dir+"/cpuset.cpus", parent+"/cpuset.cpus"),
+		copyFile(dir+"/cpuset.mems", parent+"/cpuset.mems"),
+		os.WriteFile(dir+"/cgroup.clone_children", []byte("1"), 0), // so that new groups get the real CPUs
+		copyFile(cover, dir+"/cpuset.cpus"),
+		syscall.Mount(cover, dir+"/cpuset.cpus", "", syscall.MS_BIND, ""))
 }
 
 // removeGroups removes the groups that join noted, once their processes have ended.

@@ -163,13 +163,13 @@ func runNode(dir, own, name, number, kubelet, hardware string) error {
 	if err := mountGroups(); err != nil {
 		return err
 	}
-	if err := makePodsGroup(); err != nil {
-		return err
-	}
 	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_SHARED, ""); err != nil {
 		return err
 	}
 	if err := errors.Join(machine.Mount(own, "/var/lib", "/var/log", "/etc/systemd/system", "/etc/containerd"), syscall.Mount("tmpfs", "/run", "tmpfs", 0, "")); err != nil {
+		return err
+	}
+	if err := makePodsGroup(); err != nil {
 		return err
 	}
 	if err := eventually("the network", func() error {
