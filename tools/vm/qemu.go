@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -73,6 +74,7 @@ func (b boot) run(ctx context.Context, dir string, limit time.Duration) ([]error
 	if err := qemu.Start(); err != nil {
 		return nil, err
 	}
+	go keepAwake(ctx, qemu.Process)
 	failures, err := follow(serial, os.Stdout)
 	timedOut := ctx.Err()
 	powerOff()
@@ -82,6 +84,22 @@ func (b boot) run(ctx context.Context, dir string, limit time.Duration) ([]error
 		err = fmt.Errorf("%w\n%s", errors.Join(err, timedOut), tail(console))
 	}
 	return failures, err
+}
+
+// keepAwake interrupts QEMU now and then until ctx ends. With -icount, QEMU 7.2 can otherwise sleep through the timers of
+// an idle guest.
+func keepAwake(ctx context.Context, qemu *os.Process) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(10 * time.Second):
+			// These fail only if QEMU has ended, which run reports.
+			_ = qemu.Signal(syscall.SIGSTOP)
+			time.Sleep(10 * time.Millisecond) // SIGCONT would discard a SIGSTOP that is still pending
+			_ = qemu.Signal(syscall.SIGCONT)
+		}
+	}
 }
 
 // follow copies the guest's output until it asks for the power to be cut.
