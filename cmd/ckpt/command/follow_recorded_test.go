@@ -233,10 +233,14 @@ func TestRecordedLossesAreForeseen(t *testing.T) {
 	}
 }
 
-// On this real node, a running pod needs the memory of both NUMA nodes. The kubelet rejected it after ckpt fix had adapted the
+// On these real nodes, a running pod needs the memory of both NUMA nodes. The kubelet rejected it after ckpt fix had adapted the
 // file to the Static policy, and had made an entry for a waiting pod.
 func TestEntriesForWaitingPodsDoNotHideARejection(t *testing.T) {
 	says(t, "verify ../../../testdata/trials/9061-004-1/node.tar.gz", exitBad, "undo the change")
+	// This node fails TestAdviceEndsWellOnTrials, so it is not among the trials. If its CPU policy is switched on too, ckpt verify
+	// warns of missing CPU entries after the repair, although the kubelet is about to make them.
+	says(t, `verify testdata/policy-with-waiting-pod.tar.gz --set memoryManagerPolicy=Static --set reservedMemory=[{"limits":{"memory":"1Gi"},"numaNode":0}]`,
+		exitBad, "awkward-1a will be rejected", "kubectl drain")
 }
 
 func TestEmptyListOfPodsFitsADrainedNode(t *testing.T) {
