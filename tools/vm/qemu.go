@@ -45,7 +45,7 @@ func parseScenario(text string) ([]boot, error) {
 
 func (b boot) qemuArgs() []string {
 	// With a thread per CPU, QEMU 7.2 makes the kernel panic in some boots.
-	// Its cmpxchg16b instruction (cx16) can corrupt the flags register, which also makes the kernel panic.
+	// In that QEMU, the instruction cmpxchg16b (cx16) can corrupt the flags register, which also makes the kernel panic.
 	// With -icount, the guest's clock counts instructions, so a busy host causes no timeouts in it.
 	args := fmt.Sprintf(`-accel tcg,thread=single -icount shift=0 -cpu Nehalem,-cx16 -smp sockets=%d,cores=%d,threads=2 -m %d
 		-nodefaults -nic none -display none -no-reboot -device virtio-rng -serial file:console -serial stdio

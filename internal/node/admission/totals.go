@@ -66,7 +66,7 @@ func ObservedConfig(in *startup.Input) config.Config {
 			reserved[string(memory)] = fmt.Sprint(in.Machine.MemoryCapacity - podsCgroup.Memory)
 		}
 	}
-	// A kubelet did start with the earlier configuration, although the default of 1.35 and later refuses cgroup v1.
+	// From 1.35 on, the kubelet refuses cgroup v1 by default. The earlier configuration cannot have done so, because a kubelet ran with it.
 	return config.Config{SystemReserved: reserved, FailCgroupV1: new(false)}
 }
 
