@@ -190,7 +190,7 @@ func (ch crossChecker) checkMovedDir() {
 
 // hasDirOfRunningPod reports whether rootDir, a possible --root-dir of the kubelet, has the directory of any running pod.
 func (ch crossChecker) hasDirOfRunningPod(rootDir string) bool {
-	for _, pod := range slices.Concat(ch.snap.Running.Pods, ch.snap.Running.Shared) {
+	for _, pod := range ch.snap.Running.AllPods() {
 		if ch.files.isDir(path.Join(rootDir, "pods", pod.UID)) {
 			return true
 		}

@@ -157,9 +157,8 @@ func (r *reader) podEvidence() inventory.Evidence {
 	for _, uid := range slices.Concat(r.snap.Running.Finished, r.snap.Running.Waiting) {
 		evidence.Known[uid] = true
 	}
-	// Running.Pods has the Guaranteed pods, and Running.Shared has those of the other QoS classes.
 	evidence.Cgroups = map[string]*running.Pod{}
-	for _, pod := range slices.Concat(r.snap.Running.Pods, r.snap.Running.Shared) {
+	for _, pod := range r.snap.Running.AllPods() {
 		evidence.Known[pod.UID] = true
 		evidence.Cgroups[pod.UID] = &pod
 	}

@@ -252,8 +252,7 @@ func runsOn(n *node.Snapshot, name string) bool {
 	if n == nil || n.Running == nil {
 		return false
 	}
-	allPods := slices.Concat(n.Running.Pods, n.Running.Shared) // the Guaranteed pods, and the others
-	return slices.ContainsFunc(allPods, func(p running.Pod) bool {
+	return slices.ContainsFunc(n.Running.AllPods(), func(p running.Pod) bool {
 		runs := slices.ContainsFunc(p.Containers, func(c running.Container) bool { return c.Runs })
 		crashes := slices.ContainsFunc(p.Containers, func(c running.Container) bool { return c.Crashes })
 		return n.PodName(p.UID) == name && runs && !crashes

@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -122,7 +121,7 @@ func TestSimulatedDrainRevivesNoPod(t *testing.T) {
 	s := scenarioOfPods(&inventory.Pod{UID: "gone", Presence: inventory.Gone}, &inventory.Pod{UID: "stays", Presence: inventory.Exists})
 	s.Node.Running = nil
 	evictor{s}.removePods(s.Node, func(string) bool { return false })
-	if got := slices.Concat(s.Node.Running.Pods, s.Node.Running.Shared); len(got) != 1 || got[0].UID != "stays" {
+	if got := s.Node.Running.AllPods(); len(got) != 1 || got[0].UID != "stays" {
 		t.Errorf("got %+v, want only the pod that stays", got)
 	}
 }

@@ -16,9 +16,9 @@ func (r *Result) PassingObjections() (pods []string) {
 		return nil
 	}
 	if r.Outcome == Unknown && n.PodsInFlux {
-		// Each pod gets its own wait, so name the pods where possible.
+		// The caller waits for each UID separately. Without UIDs, a series of starting pods would use up a single wait.
 		if n.Running != nil {
-			for _, p := range slices.Concat(n.Running.Pods, n.Running.Shared) {
+			for _, p := range n.Running.AllPods() {
 				if p.Unknown != "" {
 					pods = append(pods, p.UID)
 				}

@@ -62,7 +62,7 @@ func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 	if staticCPUs {
 		c.findOwners()
 	}
-	for i, pod := range slices.Concat(o.Pods, o.Shared) {
+	for i, pod := range o.AllPods() {
 		isGuaranteed := i < len(o.Pods)
 		// A missing entry is a fault only if the pod's containers are known to need entries of their own.
 		needsEntries := isGuaranteed && !rec.RequestsUnknown && !rec.seemsPodLevel(pod.UID)

@@ -45,7 +45,7 @@ func missingDevices(st *kubelet.DeviceState, o *Observed) (found []Mismatch) {
 	}
 	hasCgroup := map[string]bool{}
 	// Pods are the Guaranteed pods with a cgroup, and Shared are those of the other QoS classes.
-	for _, p := range slices.Concat(o.Pods, o.Shared) {
+	for _, p := range o.AllPods() {
 		hasCgroup[p.UID] = true
 	}
 	for _, e := range st.PodDeviceEntries {

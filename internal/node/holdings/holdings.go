@@ -10,6 +10,7 @@
 package holdings
 
 import (
+	"slices"
 	"time"
 
 	"k8s.io/utils/cpuset"
@@ -99,6 +100,9 @@ func (o *Observed) Idle() bool { return o != nil && !o.Alive }
 
 // HasRunningPods reports whether any pod is known to run. It is false for a nil o, which means that nothing was observed.
 func (o *Observed) HasRunningPods() bool { return o != nil && o.Alive }
+
+// AllPods returns a new list with the Guaranteed pods, followed by all others.
+func (o *Observed) AllPods() []running.Pod { return slices.Concat(o.Pods, o.Shared) }
 
 // ListsAllPods reports whether o lists every pod of the node, so that a pod that is missing from it has left. That
 // needs some sign of a pod or a kubelet. Without any, o may be from a copy of the node that lacks the pods'
