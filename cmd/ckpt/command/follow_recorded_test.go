@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kubeckpt/ckpt/internal/host/manifest"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
@@ -236,11 +237,36 @@ func TestRecordedLossesAreForeseen(t *testing.T) {
 // On these real nodes, a running pod needs the memory of both NUMA nodes. The kubelet rejected it after ckpt fix had adapted the
 // file to the Static policy, and had made an entry for a waiting pod.
 func TestEntriesForWaitingPodsDoNotHideARejection(t *testing.T) {
-	says(t, "verify ../../../testdata/trials/9061-004-1/node.tar.gz", exitBad, "undo the change")
-	// This node fails TestAdviceEndsWellOnTrials, so it is not among the trials. If its CPU policy is switched on too, ckpt verify
-	// warns of missing CPU entries after the repair, although the kubelet is about to make them.
-	says(t, `verify testdata/policy-with-waiting-pod.tar.gz --set memoryManagerPolicy=Static --set reservedMemory=[{"limits":{"memory":"1Gi"},"numaNode":0}]`,
+	const trials = "verify ../../../testdata/trials/"
+	says(t, trials+"9061-004-1/node.tar.gz", exitBad, "undo the change")
+	says(t, trials+`9061-105-1/node.tar.gz --set memoryManagerPolicy=Static --set reservedMemory=[{"limits":{"memory":"1Gi"},"numaNode":0}]`,
 		exitBad, "awkward-1a will be rejected", "kubectl drain")
+}
+
+// On this real node, both static policies are switched on while a pod runs its init container. The repair makes entries for that
+// pod, and leaves those of the running pods to the kubelet.
+func TestAnswerBetweenPolicySwitchAndStart(t *testing.T) {
+	o := trialOperator(t, "../../../testdata/trials/9061-105-1", true)
+	o.followAdvice()
+	o.collected.Facts.Pods.At = o.collected.Facts.Pods.At.Add(time.Hour) // no difference is excused as recent
+
+	const noCPUEntry, unpinned = "has no entry in cpu_manager_state", "node-4/static-node-4 is not pinned to NUMA nodes"
+	for _, podList := range [][]string{o.question, nil} {
+		for _, kubeletRuns := range []bool{false, true} {
+			o.inTree(kubeletRuns, func(dir string) {
+				_, out, _ := runCkpt(append([]string{"verify", "--root", dir}, podList...)...)
+				if strings.Contains(out, noCPUEntry) != kubeletRuns {
+					t.Errorf("verify %q says\n%swant %q only if the kubelet runs (%t)", podList, out, noCPUEntry, kubeletRuns)
+				}
+				if strings.Contains(out, "but is assigned NUMA node") {
+					t.Errorf("verify %q says\n%swant no warning about the init container's entry of zero bytes", podList, out)
+				}
+				if !strings.Contains(out, unpinned) {
+					t.Errorf("verify %q says\n%swant %q", podList, out, unpinned)
+				}
+			})
+		}
+	}
 }
 
 func TestEmptyListOfPodsFitsADrainedNode(t *testing.T) {

@@ -21,16 +21,18 @@ func (ev evictor) pinningNote() string {
 		words.Plural(len(pods), "the pod is", "the pods are") + " recreated, which can wait for a convenient time"
 }
 
-// isFirstStaticStart reports whether the memory manager starts without an entry for any container that may run. The file
-// need not be empty, because ckpt fix adds entries for the containers that wait.
+// isFirstStaticStart reports whether the memory manager starts without memory for any container that may run. The file
+// need not be empty: ckpt fix adds entries for the containers that wait, and entries of zero bytes for their init containers.
 func isFirstStaticStart(s *Scenario) bool {
 	if s.Start.Memory == nil {
 		return false
 	}
 	for uid, entries := range s.Start.Memory.Entries {
-		runsWithEntry := func(c inventory.Container) bool { return c.State == inventory.Running && entries[c.Name] != nil }
+		runsWithMemory := func(c inventory.Container) bool {
+			return c.State == inventory.Running && inventory.SizesOf(entries[c.Name])["memory"] > 0
+		}
 		pod := s.pods().Pod(uid)
-		if pod == nil || !s.Node.Running.HasRunningPods() || slices.ContainsFunc(pod.Containers, runsWithEntry) {
+		if pod == nil || !s.Node.Running.HasRunningPods() || slices.ContainsFunc(pod.Containers, runsWithMemory) {
 			return false
 		}
 	}

@@ -47,7 +47,8 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 			continue
 		}
 		// After a switch from the policy none, the starting kubelet pins such a container, so its pod need not be recreated.
-		awaitsFirstAssignment := m.Kind == holdings.NoCPUEntry && len(recorded.CPU.Entries) == 0 && m.Observed.Equals(online)
+		// The file need not be empty, because ckpt fix adds entries for the containers that wait.
+		awaitsFirstAssignment := m.Kind == holdings.NoCPUEntry && m.Observed.Equals(online) && len(m.Victims) == 0
 		if awaitsFirstAssignment && !snap.Kubelet.Running {
 			continue
 		}

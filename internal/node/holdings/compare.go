@@ -262,7 +262,7 @@ func (c *comparison) findIntrusion(pod, container string, runsOn cpuset.CPUSet) 
 }
 
 // compareMemory records a mismatch for each way in which a running container's memory differs from
-// memory_manager_state. A container that is bound to other NUMA nodes than its entry names is always a mismatch. A
+// memory_manager_state. A container that is bound to other NUMA nodes than its entry names is a mismatch in any pod. A
 // missing entry, or one of the wrong size, is a mismatch only if needsEntries says that the Static policy assigns
 // memory to the pod's containers.
 func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, needsEntries bool) {
@@ -276,8 +276,11 @@ func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, needs
 		return
 	}
 	mismatch.Recorded, mismatch.Assigned = nodesAndOrdinaryBytes(entries[ctr.Name])
+	// An init container that is older than the Static policy is unbound, and ckpt fix gives it an entry of zero bytes. Its pod
+	// need not be recreated, because the kubelet binds the containers that follow.
+	isInitFromBeforePolicy := mismatch.Assigned == 0 && len(ctr.NUMANodes) == 0
 	// The kubelet sets cpuset.mems only when it creates a container, so there is nothing to wait for.
-	if !mismatch.Observed.IsEmpty() && !mismatch.Observed.Equals(mismatch.Recorded) {
+	if !mismatch.Observed.IsEmpty() && !mismatch.Observed.Equals(mismatch.Recorded) && !isInitFromBeforePolicy {
 		c.addMismatch(OtherNUMANodes, mismatch)
 	}
 	allocated, isAllocated := c.Allocated[pod.UID].ContainerResources[ctr.Name]

@@ -52,6 +52,11 @@ func (n *node) compare() (kinds []holdings.Kind, victims []string) {
 func TestCompare(t *testing.T) {
 	type kinds = []holdings.Kind
 	unpin := func(n *node) { delete(n.CPU.Entries, "a"); n.a.CPUs, n.a.InitialCPUs = n.web.CPUs, n.web.CPUs }
+	initUnbound := func(n *node) {
+		entries := n.Memory.Entries["a"]
+		entries["later"], entries["app"] = entries["app"], []kubelet.Block{{NUMAAffinity: []int{0}, Type: "memory"}}
+		n.a.EffectiveMems = cpuset.New(0, 1)
+	}
 	for _, tt := range []struct {
 		name    string
 		change  func(*node)
@@ -77,6 +82,11 @@ func TestCompare(t *testing.T) {
 			n.Memory.Entries["a"]["later"], n.a.Memory["memory"] = n.Memory.Entries["a"]["app"], 200
 		}, nil, nil},
 		{"not bound", func(n *node) { n.a.EffectiveMems = cpuset.New(0, 1) }, kinds{holdings.OtherNUMANodes}, nil},
+		{"an init container from before the policy", func(n *node) { initUnbound(n); n.a.NUMANodes = nil }, nil, nil},
+		{"an init container that has lost its binding", initUnbound, kinds{holdings.OtherNUMANodes}, nil},
+		{"an app container from before the policy", func(n *node) {
+			n.a.EffectiveMems, n.a.NUMANodes = cpuset.New(0, 1), nil
+		}, kinds{holdings.OtherNUMANodes}, nil},
 		{"cpuset.mems unknown", func(n *node) { n.a.EffectiveMems = cpuset.New() }, nil, nil},
 		{"just created", func(n *node) { n.a.CPUs, n.a.Created = online, n.At }, nil, nil},
 	} {
