@@ -65,3 +65,13 @@ func TestLongLogInAString(t *testing.T) {
 		}
 	}
 }
+
+// People often paste only the kubelet's advice, without the error that follows it.
+func TestAdviceToDrainIsRecognisedAlone(t *testing.T) {
+	const advice = "please drain node and remove policy state file"
+	for _, text := range []string{advice, "invalid state, " + advice, klog("E", 0, `"Invalid state, `+advice+`"`)} {
+		if got, want := summary(scan(t, text)), "it does not accept a state file"; got != want {
+			t.Errorf("got %q, want %q for %s", got, want, text)
+		}
+	}
+}

@@ -122,7 +122,7 @@ var changedMachine = Topic{Title: "The machine has changed", Effect: Stops, Entr
 }, {
 	ID: "manager-refuses-state",
 	Texts: []Text{"start cpu manager error: {error}", "start memory manager error: {error}", "Policy start error",
-		"invalid state, please drain node and remove policy state file"},
+		"invalid state, please drain node and remove policy state file", "please drain node and remove policy state file"},
 	Says:  "it does not accept {file}",
 	Cause: "possibly the machine or the configuration has changed, or the file is damaged, unreadable or from another release",
 	Rank:  Wrapper,
