@@ -248,7 +248,7 @@ func TestEntriesForWaitingPodsDoNotHideARejection(t *testing.T) {
 func TestAnswerBetweenPolicySwitchAndStart(t *testing.T) {
 	o := trialOperator(t, "../../../testdata/trials/9061-105-1", true)
 	o.followAdvice()
-	o.collected.Facts.Pods.At = o.collected.Facts.Pods.At.Add(time.Hour) // no difference is excused as recent
+	o.collected.Facts.Pods.At = o.collected.Facts.Pods.At.Add(time.Hour) // ckpt ignores mismatches just after a file has changed
 
 	const noCPUEntry, unpinned = "has no entry in cpu_manager_state", "node-4/static-node-4 is not pinned to NUMA nodes"
 	for _, podList := range [][]string{o.question, nil} {

@@ -21,7 +21,7 @@ func (ev evictor) pinningNote() string {
 		words.Plural(len(pods), "the pod is", "the pods are") + " recreated, which can wait for a convenient time"
 }
 
-// isFirstStaticStart reports whether the memory manager starts without memory for any container that may run. The file
+// isFirstStaticStart reports whether the state file at the start assigns no memory to any container that may run. The file
 // need not be empty: ckpt fix adds entries for the containers that wait, and entries of zero bytes for their init containers.
 func isFirstStaticStart(s *Scenario) bool {
 	if s.Start.Memory == nil {

@@ -46,8 +46,8 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 		if lacksEntry && hasPodLevelResources {
 			continue
 		}
-		// After a switch from the policy none, the starting kubelet pins such a container, so its pod need not be recreated.
-		// The file need not be empty, because ckpt fix adds entries for the containers that wait.
+		// Just after a switch from the policy none, containers run on all CPUs, and no running container has exclusive ones.
+		// The starting kubelet pins those that lack an entry, so their pods need not be recreated.
 		awaitsFirstAssignment := m.Kind == holdings.NoCPUEntry && m.Observed.Equals(online) && len(m.Victims) == 0
 		if awaitsFirstAssignment && !snap.Kubelet.Running {
 			continue

@@ -276,8 +276,8 @@ func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, needs
 		return
 	}
 	mismatch.Recorded, mismatch.Assigned = nodesAndOrdinaryBytes(entries[ctr.Name])
-	// An init container that is older than the Static policy is unbound, and ckpt fix gives it an entry of zero bytes. Its pod
-	// need not be recreated, because the kubelet binds the containers that follow.
+	// An init container that started before the switch to the Static policy is not bound to NUMA nodes. ckpt fix gives it an
+	// entry of zero bytes. Its pod need not be recreated, because the kubelet binds the pod's later containers.
 	isInitFromBeforePolicy := mismatch.Assigned == 0 && len(ctr.NUMANodes) == 0
 	// The kubelet sets cpuset.mems only when it creates a container, so there is nothing to wait for.
 	if !mismatch.Observed.IsEmpty() && !mismatch.Observed.Equals(mismatch.Recorded) && !isInitFromBeforePolicy {

@@ -44,7 +44,6 @@ func missingDevices(st *kubelet.DeviceState, o *Observed) (found []Mismatch) {
 		return nil
 	}
 	hasCgroup := map[string]bool{}
-	// Pods are the Guaranteed pods with a cgroup, and Shared are those of the other QoS classes.
 	for _, p := range o.AllPods() {
 		hasCgroup[p.UID] = true
 	}
