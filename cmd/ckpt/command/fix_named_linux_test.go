@@ -183,3 +183,26 @@ func TestUnsupportedNameGetsAdviceToRename(t *testing.T) {
 	setContent(t, "plain", corrupt)
 	says(t, "fix --yes plain", exitGood)
 }
+
+// On this real node, the CPU file has a harmless edit. A start also rejects a pod for the memory of its completed init container,
+// which only a repair of the whole node prevents. The node has no unit, so the operator starts the kubelet.
+func TestNamedFixPointsToTheFaultInAnotherFile(t *testing.T) {
+	o := trialOperator(t, "../../../testdata/trials/5055-066-1", false)
+	o.inTree(false, func(root string) {
+		const rejection = "init-1c-78946c5668-dwxlv will be rejected"
+		fix, verify := "fix --yes --root "+root+" ", "verify --root "+root
+		says(t, fix+"--reseal "+namedCPUFile, exitBad, rejection, "if your edit is not the cause", verify)
+		says(t, fix+namedCPUFile, exitGood, rejection, verify)
+		says(t, fix, exitGood)
+		says(t, verify, exitGood)
+	})
+}
+
+func TestNamedFixOfStoppedKubeletNamesTheHarmOfItsStart(t *testing.T) {
+	serviceNode(t, "inactive dead", func(n *fakenode.Node) {
+		fakenode.EditCPUNumber(n)
+		n.Files[fakenode.DeviceFile] = []byte{}
+	})
+	says(t, "fix --yes --root host "+namedCPUFile, exitGood, "impact", "devices", "ckpt verify --root host")
+	wantVerbs(t, "")
+}

@@ -48,6 +48,8 @@ func (j *Job) Conclude(ctx context.Context, jobErr error) error {
 		j.Ending = Ending{Status: stopped, Steps: j.stepsToStart(ctx)}
 	case j.Needed() && j.Plan.Awaits.exist(): // a dry run, or there is no service to ask
 		j.Ending = Ending{Steps: j.stepsToStart(ctx)}
+	case j.Service == nil && j.Applied.Written && j.Plan.Outlook == WillHarm && !j.Plan.describesWholeNode():
+		j.Ending = Ending{Steps: j.stepsToStart(ctx)}
 	case j.Service == nil && j.Applied.Written && j.Plan.Outlook == WillRun && j.Plan.after != nil && j.Plan.after.Snapshot.Live:
 		j.Ending = Ending{Steps: []string{"start the kubelet"}}
 	}

@@ -91,9 +91,10 @@ func (p *Plan) describesOneManager() bool {
 func (j *Job) Impact() []string {
 	p := &j.Plan
 	isUndoUnderPods := p.Scope == LastFix && len(p.Files) > 0 && p.Live
-	writesForOneManager := p.describesOneManager() && j.Needed()
-	acceptsLaterStart := j.Steps.Down && j.AllowLoss && j.Needed()
-	concernsStart := j.Steps.Stop || j.Steps.owesStart() || acceptsLaterStart || p.Refusal == RiskyRestart || isUndoUnderPods || writesForOneManager
+	acceptsLaterStart := j.Steps.Down && j.AllowLoss
+	// The operator must learn of the risks even if the job only writes files, and leaves the start to someone else.
+	preparesStart := j.Needed() && (acceptsLaterStart || p.describesOneManager() || p.Outlook == WillHarm)
+	concernsStart := j.Steps.Stop || j.Steps.owesStart() || preparesStart || p.Refusal == RiskyRestart || isUndoUnderPods
 	switch {
 	case p.describesWholeNode() && p.Outlook == WillFail && p.Refusal == RiskyRestart:
 		return []string{p.after.InOneLine()}
