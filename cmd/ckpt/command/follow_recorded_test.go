@@ -277,3 +277,30 @@ func TestEmptyListOfPodsFitsADrainedNode(t *testing.T) {
 		t.Errorf("want a drain, and no --allow-loss:\n%s", log)
 	}
 }
+
+func TestLostAllocationsNeedADrainOnlyForAPendingResize(t *testing.T) {
+	release.KnowUpTo(38)
+	t.Cleanup(func() { release.KnowUpTo(37) })
+	for trial, hasPendingResize := range map[string]bool{"5055-119-1": false, "5-009-3": true} {
+		for _, damage := range []string{"emptied", "deleted"} {
+			t.Run(trial+" "+damage, func(t *testing.T) {
+				o := trialOperator(t, "../../../testdata/trials/"+trial, true)
+				o.Files[fakenode.AllocatedFile] = []byte{}
+				if damage == "deleted" {
+					delete(o.Files, fakenode.AllocatedFile)
+				}
+				o.inTree(true, func(dir string) {
+					verify := []string{"verify", "--root", dir}
+					code, out, _ := runCkpt(verify...)
+					if code != exitBad || !strings.Contains(out, "--pods -") || strings.Contains(out, "kubectl drain") {
+						t.Errorf("verify exits with %d, want 1, a request for the list of pods, and no drain:\n%s", code, out)
+					}
+					_, out, _ = runCkpt(append(verify, o.question...)...)
+					if strings.Contains(out, "kubectl drain") != hasPendingResize {
+						t.Errorf("verify --pods says\n%swant a drain only if a resize is pending (%t)", out, hasPendingResize)
+					}
+				})
+			})
+		}
+	}
+}

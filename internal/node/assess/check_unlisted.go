@@ -166,14 +166,19 @@ func (ch unlistedPodsCheck) recoverEntries(p problem.Problem) candidate {
 }
 
 // askForCopy returns the candidate for a missing file that ckpt can neither restore nor rebuild: the operator puts a
-// copy back. The alternative without a copy is a drain if the kubelet still runs, and otherwise a restart of the pods.
+// copy back. If the kubelet still runs, the alternative without a copy is a check with the list of pods, or a drain.
+// Otherwise it is a restart of the pods.
 func (ch unlistedPodsCheck) askForCopy(p problem.Problem) candidate {
 	withoutCopy := ch.startDespite(p)
 	when := "do this instead"
 	if ch.stops() {
 		when = "skip that step, and do this after the others"
 	}
-	if ch.Node.Kubelet.Running && ch.evict.drainMayHelp(p.Pods) {
+	switch {
+	case ch.Node.Kubelet.Running && ch.prefersPodListToDrain(p):
+		when = "check again with the list of pods, and follow the new advice"
+		withoutCopy = []Action{ch.command.verifyAt(atFiles).step().withPodList()}
+	case ch.Node.Kubelet.Running && ch.evict.drainMayHelp(p.Pods):
 		drain := []Action{ch.evict.drain()}
 		withoutCopy = startGuard{commands: ch.command}.guarded(append(drain, ch.evict.closingActions(drain)...))
 	}

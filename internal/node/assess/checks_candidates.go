@@ -51,7 +51,17 @@ func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []ca
 	if !ch.isLossUnavoidable(p) {
 		harmlessFix = []candidate{fix}
 	}
+	// adviseFix replaces this loss by ckpt fix --pods, which advises a drain if the list shows that one is needed.
+	if c := ch.repairOf(p); c != nil && ch.prefersPodListToDrain(p) && ch.evidence().specsMayAvoidLoss([]remedy.Change{*c}) {
+		return slices.Concat(harmlessFix, edits, ch.lossCandidates(p))
+	}
 	return slices.Concat(harmlessFix, edits, ch.evict.candidates(ch.podsAtRisk(p)), ch.lossCandidates(p))
+}
+
+// prefersPodListToDrain reports whether to ask for a list of pods before advising a drain. The loss of allocated_pods_state
+// matters only if a resize is pending. That is rare, and the list shows it.
+func (ch checker) prefersPodListToDrain(p problem.Problem) bool {
+	return p.File == startup.AllocatedPods && !ch.Planned && ch.evidence().mayGetSpecs() && !ch.mayLackAPIServer()
 }
 
 // mayAdviseUntestedFix reports whether ckpt fix may be advised for a problem without knowing what it costs pods. That is
