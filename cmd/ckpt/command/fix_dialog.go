@@ -254,7 +254,9 @@ func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 		return ""
 	}
 	if job.Plan.Refusal == repair.Loss && job.Plan.Scope == repair.NamedFiles {
-		return nothingChanged + " Correct the edit, or add --allow-loss to accept this impact on running pods."
+		return nothingChanged + " If your edit causes this impact, correct the edit. " +
+			"If another fault causes it, follow the advice of ckpt verify, and then make your edit again. " +
+			"To accept the impact, add --allow-loss."
 	}
 	if job.Plan.Refusal == repair.Loss {
 		return "Nothing was changed, because this repair could harm pods. Follow the advice above."

@@ -191,7 +191,7 @@ func TestNamedFixPointsToTheFaultInAnotherFile(t *testing.T) {
 	o.inTree(false, func(root string) {
 		const rejection = "init-1c-78946c5668-dwxlv will be rejected"
 		fix, verify := "fix --yes --root "+root+" ", "verify --root "+root
-		says(t, fix+"--reseal "+namedCPUFile, exitBad, rejection, "if your edit is not the cause", verify)
+		says(t, fix+"--reseal "+namedCPUFile, exitBad, rejection, "If another fault causes it")
 		says(t, fix+namedCPUFile, exitGood, rejection, verify)
 		says(t, fix, exitGood)
 		says(t, verify, exitGood)

@@ -198,11 +198,6 @@ func (r Request) assessOnNode(ctx context.Context, plan *Plan, root string, file
 	for _, ofFile := range ofEdits {
 		plan.fileRisks = append(plan.fileRisks, assess.RisksOfEdit(ofFile, ofNode)...)
 	}
-	// Admission depends on the whole node, so the cause may be another fault that ckpt fix can repair without a loss.
-	isAtAdmission := func(risk assess.Risk) bool { return risk.Kind == assess.AtAdmission }
-	if ofEdits != nil && !r.AllowLoss && slices.ContainsFunc(plan.fileRisks, isAtAdmission) {
-		plan.Notes = append(plan.Notes, ifEditIsNotTheCause+r.adviceToAskNode(v.next.options))
-	}
 	plan.Risks = append(plan.Risks, plan.fileRisks...)
 	return nil
 }
@@ -216,7 +211,7 @@ func (r Request) addFileResult(plan *Plan, f *NamedFile, ofFile *assess.Result) 
 	switch {
 	case reseals(f.Change) && ofFile.Main.Stops:
 		refusal := remedy.NotResealed(ofFile.FaultOfEdit())
-		refusal.Alternative = ifEditIsNotTheCause + askNode
+		refusal.Alternative = "if your edit is not the cause, revert the edit; then, " + askNode
 		f.refuse(refusal)
 	case reseals(f.Change): // the risks of an edit depend on the whole node, so the caller adds them
 	case isAccepted:
@@ -240,8 +235,6 @@ func (r Request) addFileResult(plan *Plan, f *NamedFile, ofFile *assess.Result) 
 		plan.FilesOutcome = assess.Worse(plan.FilesOutcome, ofFile.Outcome)
 	}
 }
-
-const ifEditIsNotTheCause = "if your edit is not the cause, revert the edit; then, "
 
 // adviceToAskNode advises ckpt verify for the whole node. A plain ckpt fix might refuse.
 func (r Request) adviceToAskNode(o assess.Options) string {
