@@ -395,7 +395,9 @@ func (x *search) alternativeTo(best *trial, i int, c candidate) (actions []Actio
 		return nil
 	}
 	for _, a := range other.actions() {
-		if c.has(a) || !best.hasAction(a) {
+		// A drain can make ckpt fix needless. The advice then leaves it out, although it is still among the plan's actions.
+		isOnlyNeededHere := a.isFix() && best.fix == nil && other.fix != nil
+		if c.has(a) || !best.hasAction(a) || isOnlyNeededHere {
 			actions = append(actions, a)
 		}
 	}

@@ -219,7 +219,7 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 		if d.Stops {
 			d = t.wordHiddenStop(d, unchangedNode.stops())
 		} else {
-			d = wordHiddenHarm(d, unchangedNode.stops())
+			d = wordHiddenHarm(d, unchangedNode)
 		}
 	}
 	ownSteps := filter(t.steps, func(st step) bool { return idOf(st.Problem) == idOf(o.Problem) })
@@ -240,17 +240,25 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 	return d
 }
 
-// wordHiddenHarm rewords a problem d that harms pods, and that shows only after another problem is solved. It removes the
-// headline if the answer's first line would otherwise claim a harm that pods do not face yet. stopsNow says whether the
-// kubelet fails on the node as it is.
-func wordHiddenHarm(d Problem, stopsNow bool) Problem {
-	wouldBeInFirstLine := !stopsNow
-	// Pods may face a rejection at admission already. It was hidden only because the checks leave rejections out while a
-	// state file lacks the CPUs or memory of running pods (see makesRedundant).
-	mayHappenNow := isReadmission(d.Problem)
-	if wouldBeInFirstLine && !mayHappenNow {
-		d.headline = ""
+// wordHiddenHarm rewords a problem d that harms pods, and that shows only after another problem is solved. The answer must
+// not claim a harm that pods do not face on the unchanged node.
+func wordHiddenHarm(d Problem, unchangedNode checker) Problem {
+	if unchangedNode.stops() { // the first line is about the failure, and the harm is worded as a later one
+		return d
 	}
+	if isReadmission(d.Problem) {
+		// Pods may face this rejection already, because the checks leave rejections out while a state file lacks the CPUs or
+		// memory of running pods (see makesRedundant).
+		isSame := func(now problem.Problem) bool {
+			return idOf(now) == idOf(d.Problem) && slices.Equal(podUIDs(now.Pods), podUIDs(d.Pods))
+		}
+		if slices.ContainsFunc(unchangedNode.readmissionLosses(), isSame) {
+			return d
+		}
+		reasons := addOnce(rejectionMessages(unchangedNode.Node, d.Problem), d.cause)
+		d.cause, d.details = "a repair alone is not enough: afterwards, "+strings.Join(reasons, "; "), nil
+	}
+	d.headline = ""
 	return d
 }
 
