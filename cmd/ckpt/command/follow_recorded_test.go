@@ -312,3 +312,10 @@ func TestRejectionAfterRepairIsNotClaimedForTheUnchangedNode(t *testing.T) {
 		"afterwards, node-2/cores-crashes-1a-774d9885d-7njrc will be rejected",
 		"remove full-pcpus-only; then on the node: sudo ckpt fix")
 }
+
+// After a reboot with fewer CPUs, the real kubelet rejected exactly these pods. Another order would also reject init-0.
+func TestAgeOfPodsDecidesWhichAreRejected(t *testing.T) {
+	const trial = "../../../testdata/trials/9631-078-1"
+	says(t, "verify "+trial+"/node.tar.gz --pods "+trial+"/pods.json", exitBad,
+		"may reject node-4/init-2-6d5884d65f-5nlzk, node-4/plain-1-l45kx and node-4/plain-1a-mlrz6.")
+}

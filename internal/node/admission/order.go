@@ -7,7 +7,7 @@ import (
 )
 
 // admissionBatches groups pods into batches, in the order in which the kubelet admits them. The order within a batch is
-// not known. Static pods come first, because they preempt others.
+// not known. Static pods come first, because manifests are read before the API server answers, and static pods preempt others.
 func (k *Kubelet) admissionBatches(results []*podResult) [][]*podResult {
 	var static, allocated, others []*podResult
 	for _, p := range results {

@@ -22,6 +22,7 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 	for _, r := range pods {
 		p := &podResult{resident: r}
 		k.readmitPod(p, k.freeAtStart, firstRestart)
+		p.fitsIfFirst = !p.isRejectedOrMoved()
 		if p.needsNewAssignments {
 			search.competing = append(search.competing, p)
 		} else {
@@ -31,6 +32,13 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 	}
 	if len(search.competing) == 0 {
 		return results
+	}
+
+	search.batchOf = map[*podResult]int{}
+	for i, batch := range k.admissionBatches(search.competing) {
+		for _, p := range batch {
+			search.batchOf[p] = i
+		}
 	}
 
 	// Usually there is so much to spare that one order is enough.
@@ -101,23 +109,19 @@ type orderSearch struct {
 	kubelet   *Kubelet
 	competing []*podResult // the pods that need new assignments
 	others    []*podResult
-	restarts  int // how many restarts it has simulated; it selects the case of each pod in the next one (see readmitPod)
+	batchOf   map[*podResult]int // the position of each competing pod in admissionBatches
+	restarts  int                // how many restarts it has simulated; it selects the case of each pod in the next one (see readmitPod)
 }
 
-// restartInOrder simulates one restart in which the pods that need new assignments are admitted in this order, but static
-// pods first. It adds the outcome to the result of each pod, and returns the CPUs, memory and devices that stay free.
+// restartInOrder simulates one restart in which the pods that need new assignments are admitted in this order, except
+// where the kubelet's own order is known. It adds the outcome to the result of each pod, and returns the CPUs, memory and
+// devices that stay free.
 func (s *orderSearch) restartInOrder(order []*podResult) pool {
 	k := s.kubelet
 	free := k.freeAtStart
-	for _, p := range order {
-		if p.IsStatic() { // manifests are read before the API server answers
-			free = k.readmitPod(p, free, s.restarts)
-		}
-	}
-	for _, p := range order {
-		if !p.IsStatic() {
-			free = k.readmitPod(p, free, s.restarts)
-		}
+	byBatch := func(a, b *podResult) int { return s.batchOf[a] - s.batchOf[b] }
+	for _, p := range slices.SortedStableFunc(slices.Values(order), byBatch) {
+		free = k.readmitPod(p, free, s.restarts)
 	}
 	// The other pods take nothing new, so their admission is simulated again in only two cases:
 	//   - Fewer CPUs are free. Older releases check full-pcpus-only even for a container that has its CPUs.

@@ -39,6 +39,8 @@ type Loss struct {
 	Unpinned bool `json:"unpinned,omitempty"`
 	// Replaced is set for a static pod that is admitted as a new one, under another UID.
 	Replaced bool `json:"replaced,omitempty"`
+	// DependsOnOrder is set if a resource manager rejects the pod only after it has given new assignments to other pods.
+	DependsOnOrder bool `json:"-"`
 }
 
 // UnknownOutcome says why the outcome for a pod is unknown. Pod is its UID, or "" if the doubt concerns all pods.
@@ -117,11 +119,12 @@ func (p *podResult) toLoss(moreMayBeFree bool) Loss {
 	rejected := p.rejection != nil
 	outcomesDiffer := p.mayKeepAssignments || (rejected && p.moved)
 	return Loss{
-		Pod:       p.UID,
-		Rejection: p.rejection,
-		Certain:   !outcomesDiffer && !moreMayBeFree && !p.mayKeepUID,
-		Unpinned:  p.unpinned && !rejected,
-		Replaced:  p.replaced,
+		Pod:            p.UID,
+		Rejection:      p.rejection,
+		Certain:        !outcomesDiffer && !moreMayBeFree && !p.mayKeepUID,
+		Unpinned:       p.unpinned && !rejected,
+		Replaced:       p.replaced,
+		DependsOnOrder: rejected && p.fitsIfFirst && p.rejection.Cause != Overcommitted && !p.rejection.NeedsLatePlugin(),
 	}
 }
 
@@ -199,6 +202,7 @@ type podResult struct {
 	unpinned                bool // moved is set because a container got no exclusive CPUs or no memory at all
 	memoryUnpinned          bool // see [Outcome.MemoryUnpinned]
 	needsNewAssignments     bool // the pod competes with others for free resources
+	fitsIfFirst             bool // the resource managers take nothing from the pod if it is admitted before all others
 	dependsOnContainerOrder bool // the outcome differs between its possible specs
 	dependsOnUnknownMemory  bool // the outcome depends on the memory request of a container in unknownMemory
 }

@@ -4,9 +4,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Risk is one way in which a start of the kubelet may harm running pods. ckpt-fix.pending stores risks as JSON.
@@ -89,10 +87,6 @@ func doubtOf(g *gap.Gap, kind RiskKind) Risk {
 		risk.Part = g.Part
 	}
 	return risk
-}
-
-func podUIDs(pods []startup.Holder) []string {
-	return collections.MapSlice(pods, func(h startup.Holder) string { return h.Pod })
 }
 
 // NewRisks returns the risks that go beyond the accepted ones, in their kind or in their pods.

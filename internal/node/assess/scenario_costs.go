@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -15,6 +16,10 @@ import (
 func distinctPods(pods []startup.Holder) []startup.Holder {
 	slices.SortStableFunc(pods, func(a, b startup.Holder) int { return strings.Compare(a.Pod, b.Pod) })
 	return slices.CompactFunc(pods, func(a, b startup.Holder) bool { return a.Pod == b.Pod })
+}
+
+func podUIDs(pods []startup.Holder) []string {
+	return collections.MapSlice(pods, func(h startup.Holder) string { return h.Pod })
 }
 
 // deletionAsChange returns the deletion of a file as a remedy.Change, with the pods that lose by it.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
@@ -108,11 +109,19 @@ func (out *solution) addDetailsOfSteps(best *trial) {
 	}
 }
 
-// addNoteOnAvoidingDrain adds a note if the plan t evicts pods, although with a list of pods ckpt fix may need no loss.
+// addNoteOnAvoidingDrain adds a note if the plan t evicts pods, although a list of pods may show that none is at risk.
 func (out *solution) addNoteOnAvoidingDrain(t *trial) {
 	unchangedNode := t.search.node
-	evictsPods := t.price().evictions > 0
-	if evictsPods && unchangedNode.fixPlan() != nil && unchangedNode.evidence().specsMayAvoidLoss(unchangedNode.Plan.Changes) {
+	if t.price().evictions == 0 || !unchangedNode.evidence().mayGetSpecs() {
+		return
+	}
+	// The list has the pods' creation times, which decide the order of admission.
+	mayDependOnOrder := slices.ContainsFunc(t.steps, func(st step) bool {
+		isForOrder := func(loss admission.Loss) bool { return loss.DependsOnOrder && problem.HasPod(st.Pods, loss.Pod) }
+		return st.proof() == byEviction && slices.ContainsFunc(st.at.simulateAdmission().Losses, isForOrder)
+	})
+	fixMayNeedNoLoss := unchangedNode.fixPlan() != nil && unchangedNode.evidence().specsMayAvoidLoss(unchangedNode.Plan.Changes)
+	if mayDependOnOrder || fixMayNeedNoLoss {
 		out.addNote("with the list of pods, a drain may not be needed: " + unchangedNode.command.questionWithPodList())
 	}
 }
