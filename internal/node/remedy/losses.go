@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
@@ -45,6 +46,9 @@ func (p *planner) computeLosses(c *Change) {
 		losers = podsLosingAssignments(inferred, c.File, &oldVerdict, newContent)
 	}
 	p.addWaitingLosers(c, newContent, losers)
+	for _, pod := range p.podsStartingUnpinned(c.File, &oldVerdict) {
+		losers[pod] = ""
+	}
 	c.Loses, c.Unread = []startup.Holder{}, false // the containers show all losers, so none is unknown
 	for pod, why := range sorted.All(losers) {
 		c.Loses = append(c.Loses, startup.Holder{Pod: pod, Why: why})
@@ -100,6 +104,31 @@ func (p *planner) addWaitingLosers(c *Change, newContent any, losers map[string]
 			c.Waiting = append(c.Waiting, pod)
 		}
 	}
+}
+
+// podsStartingUnpinned is for a CPU or memory file whose policy has been turned off. It returns the admitted pods that have an
+// entry in the old file for a container that has yet to start. No cgroup shows such an assignment.
+func (p *planner) podsStartingUnpinned(file string, before *kubelet.Verdict) (pods []string) {
+	isStatic := p.input.Settings().StaticCPU()
+	if file == startup.MemoryManagerState {
+		isStatic = p.input.Settings().StaticMemory()
+	}
+	if isStatic {
+		return nil
+	}
+	for _, pod := range p.evidence().Inventory().Pods {
+		isTerminating := pod.Spec != nil && pod.Spec.Terminating
+		if pod.Presence != inventory.Exists || pod.AwaitsStart || isTerminating {
+			continue
+		}
+		waitsWithEntry := func(c inventory.Container) bool {
+			return c.State == inventory.NotStarted && hasEntryFor(before.Content, pod.UID, c.Name)
+		}
+		if slices.ContainsFunc(pod.Containers, waitsWithEntry) {
+			pods = append(pods, pod.UID)
+		}
+	}
+	return pods
 }
 
 // computeRestarts corrects the list of pods that lose something by c, a change of actuated_pods_state. A kubelet
