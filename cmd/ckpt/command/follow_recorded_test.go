@@ -229,6 +229,8 @@ func TestRecordedLossesAreForeseen(t *testing.T) {
 		"7599-018-1": {exitBad, "memory-crashes-1a-6944d89467-zt5xp may be rejected"},
 		// After a reboot with fewer CPUs, the pods fit only without their overhead.
 		"7599-106-1": {exitUndecided, "pods can now use only 5 CPUs"},
+		// A new static pod fits only without the overhead of a BestEffort pod.
+		"8117-120-1": {exitUndecided, "a new or edited static pod needs room"},
 	} {
 		says(t, "verify ../../../testdata/trials/"+trial+"/node.tar.gz", want.code, want.text)
 	}

@@ -235,6 +235,26 @@ func (k *Kubelet) UnknownAfterShrinking(before Room) string {
 	return ""
 }
 
+// UnknownAfterManifestChange is like UnknownAfterShrinking, for the room that new and edited static pods take from the running
+// pods of the API server.
+func (k *Kubelet) UnknownAfterManifestChange() string {
+	before := Room{allocatable: maps.Clone(k.allocatable)}
+	var hasNewStaticPod, hasStartedAPIPod bool
+	for _, r := range k.residents {
+		switch {
+		case !r.IsStatic():
+			hasStartedAPIPod = hasStartedAPIPod || r.Observed != nil
+		case r.Spec != nil && (r.AwaitsStart || r.ManifestState() == inventory.Edited):
+			hasNewStaticPod = true
+			before.allocatable.add(k.requestBounds(r).most)
+		}
+	}
+	if !hasNewStaticPod || !hasStartedAPIPod || k.UnknownAfterShrinking(before) == "" {
+		return ""
+	}
+	return "a new or edited static pod needs room, and the node does not record all requests of the other pods"
+}
+
 // usualOverhead is what the RuntimeClass of a sandboxed runtime such as Kata adds to the requests of a pod.
 var usualOverhead = amounts{cpu: 250, memory: 160 << 20}
 

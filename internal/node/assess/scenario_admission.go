@@ -38,6 +38,9 @@ func (s *Scenario) doubtAboutRequests(k *admission.Kubelet) string {
 	if why := k.DoubtAboutUnrecordedMemory(); why != "" {
 		return why
 	}
+	if why := k.UnknownAfterManifestChange(); why != "" {
+		return why
+	}
 	if !s.isReconfigured() { // pods have as much room as before
 		return ""
 	}
