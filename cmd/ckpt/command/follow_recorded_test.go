@@ -309,7 +309,7 @@ func TestLostAllocationsNeedADrainOnlyForAPendingResize(t *testing.T) {
 
 // This real node has lost its CPU file. The kubelet rejects a pod for full-pcpus-only only once the file is back.
 func TestRejectionAfterRepairIsNotClaimedForTheUnchangedNode(t *testing.T) {
-	const verify = "verify testdata/whole-cores-lost-file.tar.gz"
+	const verify = "verify ../../../testdata/wrong-answers/9631-090-1/node.tar.gz"
 	says(t, verify, exitBad, "will start, but may move pods to other CPUs.",
 		"afterwards, node-2/cores-crashes-1a-774d9885d-7njrc will be rejected",
 		"remove full-pcpus-only; then on the node: sudo ckpt fix")
