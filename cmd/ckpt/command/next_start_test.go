@@ -42,6 +42,18 @@ func pinnedControlPlane(t *testing.T) *fakenode.Node {
 	return n
 }
 
+// recordRequests shows the requests of prod/cache-0 in allocated_pods_state and in the pod's cgroup, as a real node does.
+func recordRequests(n *fakenode.Node) {
+	cpus, _ := kubelet.ParseQuantity("2")
+	memory, _ := kubelet.ParseQuantity("1Gi")
+	size := kubelet.ResourceList{"cpu": cpus, "memory": memory}
+	pod := kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{"app": {Requests: size, Limits: size}}}
+	n.Encode(fakenode.AllocatedFile, &kubelet.AllocatedState{Pods: map[string]kubelet.PodResources{fakenode.CachePod: pod}})
+	n.Files[fakenode.ActuatedFile] = n.Files[fakenode.AllocatedFile]
+	slice := "sys/fs/cgroup/kubepods.slice/kubepods-pod" + strings.ReplaceAll(fakenode.CachePod, "-", "_") + ".slice"
+	n.Others[slice+"/cpu.weight"] = "79" // 2 CPUs
+}
+
 // reboot ends all containers, and leaves the directories of their pods.
 func reboot(n *fakenode.Node) {
 	maps.DeleteFunc(n.Others, func(name, _ string) bool {
@@ -99,9 +111,13 @@ func TestNextKubeletGetsAllPods(t *testing.T) {
 	}{
 		"as it is": {func(*fakenode.Node) {}, exitGood, ""},
 		"after a boot, without recorded requests": {reboot, exitUndecided, "start-undecided"},
-		"after a boot":                     {func(n *fakenode.Node) { n.Files[fakenode.AllocatedFile] = n.AllocatedState(); reboot(n) }, exitGood, ""},
-		"a new manifest":                   {func(n *fakenode.Node) { addManifest(n, "new", 11) }, exitGood, ""},
-		"a new manifest that does not fit": {func(n *fakenode.Node) { addManifest(n, "new", 12) }, exitBad, "pod-rejected"},
+		"after a boot": {func(n *fakenode.Node) { n.Files[fakenode.AllocatedFile] = n.AllocatedState(); reboot(n) }, exitGood, ""},
+		"a new manifest": {func(n *fakenode.Node) {
+			recordRequests(n)
+			addManifest(n, "new", 11)
+		}, exitGood, ""},
+		"a new manifest, without recorded requests": {func(n *fakenode.Node) { addManifest(n, "new", 11) }, exitUndecided, "start-undecided"},
+		"a new manifest that does not fit":          {func(n *fakenode.Node) { addManifest(n, "new", 12) }, exitBad, "pod-rejected"},
 		"an edited manifest": {func(n *fakenode.Node) {
 			n.Others[manifestDir+"api.yaml"] = strings.Replace(n.Others[manifestDir+"api.yaml"], "name: app", "name: main", 1)
 		}, exitBad, "static-pod-replaced"},
