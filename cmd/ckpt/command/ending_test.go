@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
@@ -155,8 +154,7 @@ func TestEndingCommandsOnFakeNodes(t *testing.T) {
 }
 
 func TestEndingCommandsOnRecordings(t *testing.T) {
-	release.KnowUpTo(38)
-	t.Cleanup(func() { release.KnowUpTo(37) })
+	knowRelease138(t)
 	for _, pattern := range []string{"../../../testdata/trials/*/", "../../../testdata/incidents/", "testdata/", "testdata/*/"} {
 		archives, _ := filepath.Glob(pattern + "*.tar.gz")
 		if len(archives) == 0 {

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/host/manifest"
-	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
@@ -26,8 +25,7 @@ import (
 
 // TestAdviceEndsWellOnTrials is TestAdviceEndsWell for the real nodes that tools/cluster has collected.
 func TestAdviceEndsWellOnTrials(t *testing.T) {
-	release.KnowUpTo(38)
-	t.Cleanup(func() { release.KnowUpTo(37) })
+	knowRelease138(t)
 	trials, _ := filepath.Glob("../../../testdata/trials/*")
 	if len(trials) == 0 {
 		t.Fatal("found no trials")
@@ -281,8 +279,7 @@ func TestEmptyListOfPodsFitsADrainedNode(t *testing.T) {
 }
 
 func TestLostAllocationsNeedADrainOnlyForAPendingResize(t *testing.T) {
-	release.KnowUpTo(38)
-	t.Cleanup(func() { release.KnowUpTo(37) })
+	knowRelease138(t)
 	for trial, hasPendingResize := range map[string]bool{"5055-119-1": false, "5-009-3": true} {
 		for _, damage := range []string{"emptied", "deleted"} {
 			t.Run(trial+" "+damage, func(t *testing.T) {
@@ -307,7 +304,7 @@ func TestLostAllocationsNeedADrainOnlyForAPendingResize(t *testing.T) {
 	}
 }
 
-// This real node has lost its CPU file. The kubelet rejects a pod for full-pcpus-only only once the file is back.
+// This real node has lost its CPU file. Once the file is back, the option full-pcpus-only makes the kubelet reject a pod.
 func TestRejectionAfterRepairIsNotClaimedForTheUnchangedNode(t *testing.T) {
 	const verify = "verify ../../../testdata/wrong-answers/9631-090-1/node.tar.gz"
 	says(t, verify, exitBad, "will start, but may move pods to other CPUs.",

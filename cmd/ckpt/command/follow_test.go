@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
@@ -216,8 +215,7 @@ func TestKubectlCommandsFitThePods(t *testing.T) {
 
 // Two pods of this real node have no controller. Only the API server knows that: 1.38 records specs without owners.
 func TestDrainNamesListedPodsWithoutController(t *testing.T) {
-	release.KnowUpTo(38)
-	defer release.KnowUpTo(37)
+	knowRelease138(t)
 	const trial = "../../../testdata/trials/5-009-3/"
 	for flags, want := range map[string]string{
 		"": "exclusive CPUs\n  fix    kubectl drain node-4 --ignore-daemonsets --delete-emptydir-data\n",

@@ -12,7 +12,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet/preflight"
-	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
@@ -20,8 +19,7 @@ import (
 
 // preflight.Verify gives the command's answer, for a directory and for an archive.
 func TestLibraryAgrees(t *testing.T) {
-	release.KnowUpTo(38)
-	t.Cleanup(func() { release.KnowUpTo(37) })
+	knowRelease138(t)
 	for i, s := range slices.Concat(fakenode.Situations, upgrades) {
 		taken := isSampled(t, s) || situationIndex(s) < 0 && !effort.Quick() // and each of the few upgrades
 		if testing.Short() {

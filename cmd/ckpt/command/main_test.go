@@ -33,3 +33,9 @@ func TestMain(m *testing.M) {
 	runCkpt("version") // the first command sets up the handling of signals, which must not happen within synctest
 	m.Run()
 }
+
+// knowRelease138 makes kubelet 1.38 a known release until the test ends. The test must not run in parallel with others.
+func knowRelease138(t *testing.T) {
+	release.KnowUpTo(38)
+	t.Cleanup(func() { release.KnowUpTo(37) })
+}

@@ -3,15 +3,12 @@ package command
 import (
 	"strings"
 	"testing"
-
-	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
 // On this real node, the only exclusive CPU belongs to a container that waits for an init container. After a repair for the policy
 // none, the container started on all CPUs.
 func TestTurningPolicyOffCostsAWaitingContainerItsCPUs(t *testing.T) {
-	release.KnowUpTo(38)
-	t.Cleanup(func() { release.KnowUpTo(37) })
+	knowRelease138(t)
 	const trial = "../../../testdata/trials/2764-002-1"
 	says(t, "verify "+trial+"/node.tar.gz --set cpuManagerPolicy=none", exitBad, "kubectl drain")
 
@@ -27,8 +24,7 @@ func TestTurningPolicyOffCostsAWaitingContainerItsCPUs(t *testing.T) {
 // On this real node, a pod needs the memory of both NUMA nodes. It kept running under the Static policy, because it is older than
 // its rival and so was admitted first.
 func TestAgeOfPodsMakesADrainNeedless(t *testing.T) {
-	release.KnowUpTo(38)
-	t.Cleanup(func() { release.KnowUpTo(37) })
+	knowRelease138(t)
 	const trial = "../../../testdata/trials/2764-041-1"
 	const verify = "verify " + trial + `/node.tar.gz --set memoryManagerPolicy=Static --set reservedMemory=[{"limits":{"memory":"1Gi"},"numaNode":0}]`
 	says(t, verify, exitBad, "awkward-1a-qp42g may be rejected", "a drain may not be needed")

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
@@ -91,8 +90,7 @@ func useFilesOf38(n *fakenode.Node) {
 
 // TestUpgrades is TestAnswers for 1.38, which other goldens do not know.
 func TestUpgrades(t *testing.T) {
-	release.KnowUpTo(38)
-	defer release.KnowUpTo(37)
+	knowRelease138(t)
 	var all strings.Builder
 	for _, s := range upgrades {
 		answer := answerTo(t, s)
@@ -104,8 +102,7 @@ func TestUpgrades(t *testing.T) {
 // TestPasswords: kubelet 1.38 keeps the whole specification of a pod. ckpt says that there is
 // a password, and shows it only if it is asked to.
 func TestPasswords(t *testing.T) {
-	release.KnowUpTo(38)
-	defer release.KnowUpTo(37)
+	knowRelease138(t)
 	blob, err := os.ReadFile("../../../testdata/kubelets/allocated/1.38/pod-web.json")
 	if err != nil {
 		t.Fatal(err)
@@ -161,8 +158,7 @@ func TestPasswords(t *testing.T) {
 
 // ckpt does not show the Pod objects of a corrupt allocated_pods_state. It must still notice that two such files differ.
 func TestDiffOfCorruptFilesWithHiddenPods(t *testing.T) {
-	release.KnowUpTo(38)
-	defer release.KnowUpTo(37)
+	knowRelease138(t)
 	blob, err := os.ReadFile("../../../testdata/kubelets/allocated/1.38/pod-web.json")
 	if err != nil {
 		t.Fatal(err)

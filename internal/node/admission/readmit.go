@@ -109,7 +109,7 @@ type orderSearch struct {
 	kubelet   *Kubelet
 	competing []*podResult // the pods that need new assignments
 	others    []*podResult
-	batchOf   map[*podResult]int // the position of each competing pod in admissionBatches
+	batchOf   map[*podResult]int // the index of each competing pod's batch in admissionBatches
 	restarts  int                // how many restarts it has simulated; it selects the case of each pod in the next one (see readmitPod)
 }
 

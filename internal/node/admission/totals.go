@@ -235,8 +235,8 @@ func (k *Kubelet) UnknownAfterShrinking(before Room) string {
 	return ""
 }
 
-// UnknownAfterManifestChange is like UnknownAfterShrinking, for the room that new and edited static pods take from the running
-// pods of the API server.
+// UnknownAfterManifestChange returns a reason if it cannot be decided whether the running pods still fit beside a new or edited
+// static pod, and "" otherwise. For the other pods, the node has in effect shrunk by that pod's requests.
 func (k *Kubelet) UnknownAfterManifestChange() string {
 	before := Room{allocatable: maps.Clone(k.allocatable)}
 	var hasNewStaticPod, hasStartedAPIPod bool

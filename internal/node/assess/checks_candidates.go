@@ -51,9 +51,12 @@ func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []ca
 	if !ch.isLossUnavoidable(p) {
 		harmlessFix = []candidate{fix}
 	}
-	// adviseFix replaces this loss by ckpt fix --pods, which advises a drain if the list shows that one is needed.
-	if c := ch.repairOf(p); c != nil && ch.prefersPodListToDrain(p) && ch.evidence().specsMayAvoidLoss([]remedy.Change{*c}) {
-		return slices.Concat(harmlessFix, edits, ch.lossCandidates(p))
+	if ch.prefersPodListToDrain(p) {
+		// Without a drain, the search chooses ckpt fix --allow-loss, and adviseFix turns that into ckpt fix --pods. That command
+		// advises the drain if the list shows a pending resize.
+		if c := ch.repairOf(p); c != nil && ch.evidence().specsMayAvoidLoss([]remedy.Change{*c}) {
+			return slices.Concat(harmlessFix, edits, ch.lossCandidates(p))
+		}
 	}
 	return slices.Concat(harmlessFix, edits, ch.evict.candidates(ch.podsAtRisk(p)), ch.lossCandidates(p))
 }

@@ -395,7 +395,7 @@ func (x *search) alternativeTo(best *trial, i int, c candidate) (actions []Actio
 		return nil
 	}
 	for _, a := range other.actions() {
-		// A drain can make ckpt fix needless. The advice then leaves it out, although it is still among the plan's actions.
+		// If a drain makes ckpt fix needless, best still has that action, but does not print it. The alternative must then name it.
 		isOnlyNeededHere := a.isFix() && best.fix == nil && other.fix != nil
 		if c.has(a) || !best.hasAction(a) || isOnlyNeededHere {
 			actions = append(actions, a)

@@ -252,7 +252,7 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 // wordHiddenHarm rewords a problem d that harms pods, and that shows only after another problem is solved. The answer must
 // not claim a harm that pods do not face on the unchanged node.
 func wordHiddenHarm(d Problem, unchangedNode checker) Problem {
-	if unchangedNode.stops() { // the first line is about the failure, and the harm is worded as a later one
+	if unchangedNode.stops() { // the first line then names the failure, and not this harm
 		return d
 	}
 	if isReadmission(d.Problem) {

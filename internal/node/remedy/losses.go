@@ -60,18 +60,26 @@ func (p *planner) computeLosses(c *Change) {
 	}
 }
 
+// hasStaticPolicy reports whether the manager of the CPU or memory file is configured with its static policy.
+func (p *planner) hasStaticPolicy(file string) bool {
+	if file == startup.MemoryManagerState {
+		return p.input.Settings().StaticMemory()
+	}
+	return p.input.Settings().StaticCPU()
+}
+
 // assignsNothing reports whether the CPU or memory file of the change c has no assignments to lose. That is so if the manager's
 // policy is not static, and neither the old file nor a running container shows that it was static before.
 func (p *planner) assignsNothing(c *Change) bool {
 	readable, _ := p.encodeReadablePart(c.File, c.Old)
 	oldPolicy := p.verdictOf(c.File, readable).Policy
-	isStatic := p.input.Settings().StaticCPU() || oldPolicy == config.CPUPolicyStatic
+	wasStatic := oldPolicy == config.CPUPolicyStatic
 	isPinned := func(a holdings.Assignment) bool { return a.Runs && !a.CPUs.IsEmpty() }
 	if c.File == startup.MemoryManagerState {
-		isStatic = p.input.Settings().StaticMemory() || oldPolicy == config.MemoryPolicyStatic
+		wasStatic = oldPolicy == config.MemoryPolicyStatic
 		isPinned = func(a holdings.Assignment) bool { return a.Runs && a.Memory != nil }
 	}
-	if isStatic {
+	if wasStatic || p.hasStaticPolicy(c.File) {
 		return false
 	}
 	if inferred := p.evidence().InferAssignments(); inferred != nil {
@@ -109,11 +117,7 @@ func (p *planner) addWaitingLosers(c *Change, newContent any, losers map[string]
 // podsStartingUnpinned is for a CPU or memory file whose policy has been turned off. It returns the admitted pods that have an
 // entry in the old file for a container that has yet to start. No cgroup shows such an assignment.
 func (p *planner) podsStartingUnpinned(file string, before *kubelet.Verdict) (pods []string) {
-	isStatic := p.input.Settings().StaticCPU()
-	if file == startup.MemoryManagerState {
-		isStatic = p.input.Settings().StaticMemory()
-	}
-	if isStatic {
+	if p.hasStaticPolicy(file) {
 		return nil
 	}
 	for _, pod := range p.evidence().Inventory().Pods {
