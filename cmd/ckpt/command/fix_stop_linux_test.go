@@ -2,6 +2,7 @@ package command
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -244,5 +245,38 @@ func TestNarrowFixNamesThePodsOfAnotherMissingFile(t *testing.T) {
 	})
 	for _, scope := range effort.Few(1, []string{namedCPUFile, namedCPUFile + " /var/lib/kubelet/" + fakenode.DeviceFile}) {
 		says(t, "fix --dry-run --allow-loss --root host "+scope, exitBad, "memory_manager_state is missing; this affects prod/cache-0 and prod/upf-0")
+	}
+}
+
+// After a drain, the kubelet may remove the entries of the deleted pods at any time.
+func TestFixOutlastsTheCleanUpAfterADrain(t *testing.T) {
+	// The output of ckpt goes to the file "said", which is empty until the plan has been made.
+	for moment, condition := range map[string]string{"before the stop": "[ -s said ]", "during the stop": "[ $1 = stop ]"} {
+		t.Run(moment, func(t *testing.T) {
+			n := newPodNode(t, podNeeds{pinned: true})
+			n.Pods, n.Others = nil, map[string]string{"sys/fs/cgroup/cgroup.controllers": "cpuset cpu memory", "sys/fs/cgroup/cgroup.procs": ""}
+			n.Config["cpuManagerPolicy"] = "none"
+			serviceNode(t, "active running", func(node *fakenode.Node) { *node = *n.Node })
+			listenAsKubelet(t, dir)
+			putScript(t, "on-stop", "rm "+dir+"*/kubelet.sock")
+			n.forgetDB(fakenode.CPUFile)
+			setContent(t, "cleaned", string(n.Files[fakenode.CPUFile]))
+			cleanUp := condition + " && [ -e cleaned ] && mv cleaned " + dir + fakenode.CPUFile
+			putScript(t, "systemctl", "#!/bin/sh\n"+cleanUp+"\n"+contentOf(t, "systemctl"))
+
+			said, err := os.Create("said")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer said.Close()
+			if code := Run(Env{Stdout: said, Stderr: said}, strings.Fields("fix --yes --root host")); code != 0 {
+				t.Fatalf("exit code %d, want 0:\n%s", code, contentOf(t, "said"))
+			}
+			wantVerbs(t, "stop start")
+			backups, _ := filepath.Glob(dir + fakenode.CPUFile + "?*")
+			if len(backups) != 1 || contentOf(t, backups[0]) != string(n.Files[fakenode.CPUFile]) {
+				t.Errorf("got the backups %q, want one of the file that the kubelet wrote last", backups)
+			}
+		})
 	}
 }

@@ -146,8 +146,8 @@ func (j *Job) checkWritesCanBeMade(ctx context.Context) error {
 	if err := dir.Rehearse(j.Plan.Files); err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
-	// The changes for a whole node with running pods are chosen again after the stop, from the files as they are then.
-	if j.Plan.Scope == WholeNode && j.Plan.Live {
+	// The changes for a whole node are chosen again after the stop, from the files as they are then.
+	if j.Plan.Scope == WholeNode && j.needsNewPlan() {
 		return j.checkPlanSurvivesStop(ctx)
 	}
 	if err := dir.CheckUnchanged(j.Plan.Files); err != nil {

@@ -233,9 +233,8 @@ func (j *Job) stopService(ctx context.Context) (stillRuns bool, err error) {
 	return stillRuns, fmt.Errorf("%w\nnothing was written", err)
 }
 
-// writeFiles writes the plan's files, after checking that no kubelet can overwrite them. If pods were running when the plan
-// was made, it first plans again, because their containers may have changed since. It writes nothing if that new plan has no
-// files. A job of ckpt fix --boot does not plan again.
+// writeFiles writes the plan's files, after checking that no kubelet can overwrite them. If the plan may be out of date, it
+// first plans again. It writes nothing if that new plan has no files. A job of ckpt fix --boot does not plan again.
 func (j *Job) writeFiles(ctx context.Context) error {
 	// Without a service, only processes and sockets show whether a kubelet runs. This check may wait for a restart, so it
 	// comes before the new plan, which the wait could outdate.
@@ -244,7 +243,7 @@ func (j *Job) writeFiles(ctx context.Context) error {
 			return fmt.Errorf("%w\nnothing was written", err)
 		}
 	}
-	if j.Plan.Live && !j.Boot {
+	if !j.Boot && j.needsNewPlan() {
 		if err := j.refreshPlan(ctx); err != nil {
 			return err
 		}
@@ -268,6 +267,13 @@ func (j *Job) writeFiles(ctx context.Context) error {
 	}
 	j.Applied.Written = true
 	return nil
+}
+
+// needsNewPlan reports whether the plan may be out of date. Containers can start and exit at any time. On a drained node, a
+// running kubelet still rewrites its files, to remove the entries of deleted pods.
+func (j *Job) needsNewPlan() bool {
+	kubeletWasRunning := j.Plan.onceStopped != nil
+	return j.Plan.Live || (kubeletWasRunning && j.openDir().CheckUnchanged(j.Plan.Files) != nil)
 }
 
 // checkNoKubeletRuns returns an error if a kubelet that uses one of the plan's files runs, or is about to be restarted. It
