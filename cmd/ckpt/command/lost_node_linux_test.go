@@ -164,10 +164,13 @@ func (n *podNode) addCgroups(uid string, pod podNeeds) {
 	record := n.RuntimeRecord(uid, "app", cpus, memory)
 	record = strings.Replace(record, `"shares":14336`, `"shares":102`, 1) // a container in the shared pool requests 100m
 	if pod.justBegun {                                                    // the date is in the future, so that the container is new however long the test takes
-		created := time.Now().Add(time.Hour).Format(time.RFC3339)
-		record = strings.Replace(record, `"annotations":{`, `"annotations":{"io.kubernetes.cri-o.Created":"`+created+`",`, 1)
+		record = withCreationTime(record, time.Now().Add(time.Hour))
 	}
 	n.Others["run/containers/storage/overlay-containers/"+id+"/userdata/config.json"] = record
+}
+
+func withCreationTime(record string, created time.Time) string {
+	return strings.Replace(record, `"annotations":{`, `"annotations":{"io.kubernetes.cri-o.Created":"`+created.Format(time.RFC3339)+`",`, 1)
 }
 
 // podObject returns a pod as the API server has it.

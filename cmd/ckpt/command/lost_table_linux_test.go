@@ -280,3 +280,22 @@ func TestStepsAfterADrainDoNotUseASavedListOfPods(t *testing.T) {
 		t.Errorf("want a drain, and then ckpt fix with a new list of pods:\n%s", out)
 	}
 }
+
+// A pod that was deleted by force leaves allocated_pods_state when a newer pod is admitted. Without a newer pod, the entry was lost.
+func TestOlderAllocatedFileUnderARunningKubelet(t *testing.T) {
+	for newer, want := range map[string]int{dbUID: exitBad, webUID: exitGood} {
+		n := newPodNode(t, podNeeds{resizePending: true})
+		n.kubeletRuns = true
+		n.forgetDB(fakenode.AllocatedFile)
+		for name, record := range n.Others {
+			created := fakenode.LongAgo
+			if strings.Contains(record, newer) {
+				created = created.Add(time.Minute)
+			}
+			n.Others[name] = withCreationTime(record, created)
+		}
+		says(t, "verify "+strings.Join(n.write(false), " "), want)
+	}
+	// On this node, the real kubelet rejected deferred-1d.
+	says(t, "verify ../../../testdata/trials/4409-028-1/node.tar.gz", exitBad, "if a resize is pending", "node-1/deferred-1d")
+}

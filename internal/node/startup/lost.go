@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
@@ -167,11 +168,31 @@ func (in *Input) PodsMissingAllocation() (pods []Holder) {
 	}
 	for _, p := range in.Inventory().Pods {
 		hasLostEntry := !p.IsAllocated() && len(p.Actuated.ContainerResources) > 0
-		if hasLostEntry && in.IsEstablished(p) && !in.MayBeDeleted(p) && MayAwaitResize(p) {
+		if !hasLostEntry || !in.IsEstablished(p) || !MayAwaitResize(p) {
+			continue
+		}
+		// The kubelet does not write the file when a pod is deleted. The entry normally stays until another pod is admitted.
+		isDroppedByKubelet := in.MayBeDeleted(p) && (in.Specs.Listed || in.mayHaveAdmittedAfter(p))
+		if !isDroppedByKubelet {
 			pods = append(pods, Holder{Pod: p.UID})
 		}
 	}
 	return pods
+}
+
+// mayHaveAdmittedAfter reports whether allocated_pods_state lists a pod that may be newer than all containers of the running pod p.
+func (in *Input) mayHaveAdmittedAfter(p *inventory.Pod) bool {
+	var lastStart time.Time
+	for _, c := range p.Observed.Containers {
+		if c.Created.After(lastStart) {
+			lastStart = c.Created
+		}
+	}
+	startedEarlier := func(c running.Container) bool { return !c.Created.IsZero() && c.Created.Before(lastStart) }
+	return slices.ContainsFunc(in.Inventory().Pods, func(other *inventory.Pod) bool {
+		isOlder := other.Observed != nil && slices.ContainsFunc(other.Observed.Containers, startedEarlier)
+		return other.IsAllocated() && !isOlder
+	})
 }
 
 // MayAwaitResize reports whether a pod that is observed on the node may have a pending resize: its spec is unknown, or
