@@ -318,3 +318,23 @@ func TestAgeOfPodsDecidesWhichAreRejected(t *testing.T) {
 	says(t, "verify "+trial+"/node.tar.gz --pods "+trial+"/pods.json", exitBad,
 		"may reject node-4/init-2-6d5884d65f-5nlzk, node-4/plain-1-l45kx and node-4/plain-1a-mlrz6.")
 }
+
+// On this real node, a pending resize does not fit. The rebuilt allocation prevents the rejection, so no drain is needed.
+func TestRebuiltAllocationsPreventARejection(t *testing.T) {
+	for _, damage := range []string{"outdated", "emptied", "deleted"} {
+		t.Run(damage, func(t *testing.T) {
+			o := trialOperator(t, "../../../testdata/trials/4409-028-1", true)
+			switch damage {
+			case "emptied":
+				o.Files[fakenode.AllocatedFile] = []byte{}
+			case "deleted":
+				delete(o.Files, fakenode.AllocatedFile)
+			}
+			o.inTree(true, func(dir string) {
+				flags := " --root " + dir + " " + strings.Join(o.question, " ")
+				says(t, "verify"+flags, exitBad, "ckpt fix")
+				says(t, "fix --dry-run"+flags, exitBad, "rebuild the entries", "running pods keep their CPUs")
+			})
+		})
+	}
+}

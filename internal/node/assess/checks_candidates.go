@@ -186,8 +186,12 @@ func (ch checker) repairOf(p problem.Problem) *remedy.Change {
 	var change *remedy.Change
 	if hasFile {
 		change = ch.Plan.Change(p.File)
-	} else { // look for a change that drops the entries of pods that are gone
-		change = findFirst(ch.Plan.Changes, func(c remedy.Change) bool { return remedy.Frees(&c) })
+	} else {
+		// Dropping the entries of pods that are gone makes room. So does an allocation that keeps a pending resize from counting.
+		makesRoom := func(c remedy.Change) bool {
+			return remedy.Frees(&c) || (c.File == startup.AllocatedPods && c.Rebuilds())
+		}
+		change = findFirst(ch.Plan.Changes, makesRoom)
 	}
 	// The same problem has the same code and file. Without a file, the cause has to tell problems apart.
 	isSame := func(other problem.Problem) bool {
