@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -32,6 +33,8 @@ func (w *podWait) goesOn(pods []string, limit time.Duration) bool {
 	if w.since == nil {
 		w.began, w.since = time.Now(), map[string]time.Time{}
 	}
+	// A pod that has finished starting gets the full time again when it ends.
+	maps.DeleteFunc(w.since, func(pod string, _ time.Time) bool { return !slices.Contains(pods, pod) })
 	for _, pod := range pods {
 		if w.since[pod].IsZero() {
 			w.since[pod] = time.Now()

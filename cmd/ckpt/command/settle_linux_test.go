@@ -236,3 +236,50 @@ func TestCheckWaitsForAPodWhoseDeviceIsTaken(t *testing.T) {
 	setRunning(t, flags[1], dbUID, false)
 	wantVerify(t, flags[1], exitGood, "will start", flags[2:]...)
 }
+
+// The runtime lists a container shortly before it creates the cgroup. Another objection must not cut the wait for that short.
+func TestCheckWaitsForAMissingCgroup(t *testing.T) {
+	const noCgroup = "its cgroup was not found"
+	for flag, wantCode := range map[string]exitCode{"--strict=false": exitGood, "--strict": exitBad} {
+		n := newPodNode(t, podNeeds{extended: oneGPU})
+		n.kubeletRuns = true
+		// prod/db is in a crash loop, which gives a lasting warning.
+		n.Others["var/lib/kubelet/pods/"+dbUID+"/containers/app/5e6f7a8b"] = ""
+		n.Others["var/log/pods/prod_db_"+dbUID+"/app/3.log"] = ""
+		// The state files no longer list this pod, because it was deleted by force while it started.
+		const deletedUID = "0e5d1a52-7c3b-4f0e-9a61-2b8c4d7e9f10"
+		n.addCgroups(deletedUID, podNeeds{pinned: true})
+		flags := append(n.write(false), flag)
+		root := flags[1]
+		setRunning(t, root, dbUID, false)
+		remove := func(pattern string) {
+			found, _ := filepath.Glob(root + pattern)
+			if err := os.RemoveAll(found[0]); err != nil {
+				t.Error(err)
+			}
+		}
+		remove("/sys/fs/cgroup/kubepods.slice/kubepods-pod*")
+		cleanUp := func() { remove("/var/lib/kubelet/pods/" + deletedUID) }
+
+		if _, said, _ := verifyDuring(t, 0, func() {}, flags); !strings.Contains(said, noCgroup) {
+			t.Errorf("%s: want a report of the cgroup that stays missing:\n%s", flag, said)
+		}
+		code, said, _ := verifyDuring(t, 3*time.Second, cleanUp, flags)
+		if code != wantCode || strings.Contains(said, noCgroup) || !strings.Contains(said, routineWarning) {
+			t.Errorf("%s: exit code %d, want %d and only the warning about prod/db:\n%s", flag, code, wantCode, said)
+		}
+	}
+}
+
+// A short-lived pod can start and end while ckpt waits for other pods.
+func TestWaitBeginsAgainWhenAPodEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var wait podWait
+		for i, pod := range []string{"job", "other", "job"} {
+			if !wait.goesOn([]string{pod}, 10*time.Second) {
+				t.Errorf("step %d: ckpt does not wait for %s", i+1, pod)
+			}
+			time.Sleep(6 * time.Second)
+		}
+	})
+}

@@ -15,7 +15,7 @@ func (r *Result) PassingObjections() (pods []string) {
 	if r.Outcome == Good || !n.Kubelet.Running || n.Collected {
 		return nil
 	}
-	if r.Outcome == Unknown && n.PodsInFlux {
+	if a.Gap != nil && n.PodsInFlux {
 		// The caller waits for each UID separately. Without UIDs, a series of starting pods would use up a single wait.
 		if n.Running != nil {
 			for _, p := range n.Running.AllPods() {
