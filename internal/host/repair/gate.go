@@ -146,12 +146,13 @@ func (j *Job) checkWritesCanBeMade(ctx context.Context) error {
 	if err := dir.Rehearse(j.Plan.Files); err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
+	changed := dir.CheckUnchanged(j.Plan.Files)
 	// The changes for a whole node are chosen again after the stop, from the files as they are then.
-	if j.Plan.Scope == WholeNode && j.needsNewPlan() {
+	if j.Plan.Scope == WholeNode && j.Plan.mayBeOutdated(changed != nil) {
 		return j.checkPlanSurvivesStop(ctx)
 	}
-	if err := dir.CheckUnchanged(j.Plan.Files); err != nil {
-		return fmt.Errorf("nothing was changed: %w", err)
+	if changed != nil {
+		return fmt.Errorf("nothing was changed: %w", changed)
 	}
 	return nil
 }

@@ -243,7 +243,8 @@ func (j *Job) writeFiles(ctx context.Context) error {
 			return fmt.Errorf("%w\nnothing was written", err)
 		}
 	}
-	if !j.Boot && j.needsNewPlan() {
+	filesChanged := j.openDir().CheckUnchanged(j.Plan.Files) != nil
+	if !j.Boot && j.Plan.mayBeOutdated(filesChanged) {
 		if err := j.refreshPlan(ctx); err != nil {
 			return err
 		}
@@ -269,11 +270,11 @@ func (j *Job) writeFiles(ctx context.Context) error {
 	return nil
 }
 
-// needsNewPlan reports whether the plan may be out of date. Containers can start and exit at any time. On a drained node, a
+// mayBeOutdated reports whether a job must plan again. Containers can start and exit at any time. On a drained node, a
 // running kubelet still rewrites its files, to remove the entries of deleted pods.
-func (j *Job) needsNewPlan() bool {
-	kubeletWasRunning := j.Plan.onceStopped != nil
-	return j.Plan.Live || (kubeletWasRunning && j.openDir().CheckUnchanged(j.Plan.Files) != nil)
+func (p *Plan) mayBeOutdated(filesChanged bool) bool {
+	kubeletWasRunning := p.onceStopped != nil
+	return p.Live || (kubeletWasRunning && filesChanged)
 }
 
 // checkNoKubeletRuns returns an error if a kubelet that uses one of the plan's files runs, or is about to be restarted. It
