@@ -187,7 +187,8 @@ func (ch checker) repairOf(p problem.Problem) *remedy.Change {
 	if hasFile {
 		change = ch.Plan.Change(p.File)
 	} else {
-		// Dropping the entries of pods that are gone makes room. So does an allocation that keeps a pending resize from counting.
+		// Dropping the entries of pods that are gone makes room. A rebuilt allocated_pods_state also makes room, because the
+		// kubelet then admits a pod with its current requests.
 		makesRoom := func(c remedy.Change) bool {
 			return remedy.Frees(&c) || (c.File == startup.AllocatedPods && c.Rebuilds())
 		}

@@ -2,7 +2,6 @@ package assess
 
 import (
 	"slices"
-	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
@@ -38,12 +37,7 @@ func (s *Scenario) isJustStarting(pod *inventory.Pod) bool {
 	if s.Node.Running == nil {
 		return false
 	}
-	var progress time.Time
-	for _, c := range pod.Containers {
-		if c.Observed.Created.After(progress) {
-			progress = c.Observed.Created
-		}
-	}
+	progress := pod.LastContainerCreated()
 	if progress.IsZero() {
 		progress = s.Node.Running.Prepared[pod.UID]
 	}

@@ -8,6 +8,7 @@ package inventory
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/utils/cpuset"
 
@@ -118,6 +119,16 @@ func (p *Pod) IsUnrecorded() bool { return p.Spec == nil && !p.IsAllocated() }
 // HasRunningContainer reports whether any container of the pod is known to run.
 func (p *Pod) HasRunningContainer() bool {
 	return slices.ContainsFunc(p.Containers, func(c Container) bool { return c.State == Running })
+}
+
+// LastContainerCreated returns when the pod's newest container was created, or the zero time if that is unknown.
+func (p *Pod) LastContainerCreated() (last time.Time) {
+	for _, c := range p.Containers {
+		if c.Observed.Created.After(last) {
+			last = c.Observed.Created
+		}
+	}
+	return last
 }
 
 // IsPending reports whether the pod is known not to run yet. Either it has no cgroup, or it waits to start a container

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
@@ -182,12 +181,7 @@ func (in *Input) PodsMissingAllocation() (pods []Holder) {
 
 // mayHaveAdmittedAfter reports whether allocated_pods_state lists a pod that may be newer than all containers of the running pod p.
 func (in *Input) mayHaveAdmittedAfter(p *inventory.Pod) bool {
-	var lastStart time.Time
-	for _, c := range p.Observed.Containers {
-		if c.Created.After(lastStart) {
-			lastStart = c.Created
-		}
-	}
+	lastStart := p.LastContainerCreated()
 	startedEarlier := func(c running.Container) bool { return !c.Created.IsZero() && c.Created.Before(lastStart) }
 	return slices.ContainsFunc(in.Inventory().Pods, func(other *inventory.Pod) bool {
 		isOlder := other.Observed != nil && slices.ContainsFunc(other.Observed.Containers, startedEarlier)
