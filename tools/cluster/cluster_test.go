@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -72,6 +73,30 @@ func TestCompare(t *testing.T) {
 		lost := slices.Sorted(maps.Keys(compare(before, tt.after)))
 		if strings.Join(lost, " ") != tt.lost {
 			t.Errorf("%s: %q lost something", tt.name, lost)
+		}
+	}
+}
+
+func TestInitMemoryMayMoveToTheAppContainer(t *testing.T) {
+	const gated = "a/" + gatedContainer
+	pods := map[string]pod{"a": parsePods(`{"items":[{"spec":{"initContainers":[{"name":"gated"}]}}]}`)[0]}
+	node := func(init, app assignment) view {
+		return view{pods: pods, held: map[string]held{gated: {id: "1"}}, assigned: map[string]assignment{gated: init, "a/app": app}}
+	}
+	memory := func(size int64, nodes string) assignment {
+		return assignment{memory: fmt.Sprint(size, " on ", nodes), memoryBytes: size, memoryNodes: nodes}
+	}
+	before := node(memory(64, "0"), memory(32, "1"))
+	for name, c := range map[string]struct {
+		after    view
+		wantLoss bool
+	}{
+		"reused":               {node(memory(32, "0"), memory(32, "0")), false},
+		"too little is left":   {node(memory(0, "0"), memory(32, "0")), true},
+		"on another NUMA node": {node(memory(32, "0"), memory(32, "1")), true},
+	} {
+		if lost := compare(before, c.after); (len(lost) > 0) != c.wantLoss {
+			t.Errorf("%s: got the harms %v", name, lost)
 		}
 	}
 }

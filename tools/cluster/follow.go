@@ -31,8 +31,8 @@ type namedPod struct {
 	Static bool   `json:"static,omitempty"`
 }
 
-// verifyWithPods finds a printed line that asks again with the list of pods.
-var verifyWithPods = regexp.MustCompile(`kubectl .*\| (sudo )?ckpt verify .*--pods -`)
+// verifyWithPods finds a printed line that asks again with the list of pods. A semicolon separates the steps in a note.
+var verifyWithPods = regexp.MustCompile(`kubectl [^;\n]*\| (sudo )?ckpt verify [^;\n]*--pods -`)
 
 // needsPerson reports whether no program can follow the instruction on these nodes.
 func (a action) needsPerson() bool {

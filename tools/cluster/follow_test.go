@@ -106,3 +106,11 @@ func TestADoubtThatThePodsEndExcusesNoHarm(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestCommandIsFoundAmongTheStepsOfANote(t *testing.T) {
+	const command = "kubectl get pods -o json | sudo ckpt verify --pods -"
+	note := "do this instead: kubectl cordon a; then check again: sudo " + command + "; then kubectl uncordon a"
+	if got := verifyWithPods.FindString(note); got != command {
+		t.Errorf("got %q, want %q", got, command)
+	}
+}

@@ -85,7 +85,7 @@ func compare(before, after view) harms {
 			lost.add(p, podMoved, "%s had CPUs %s, now %s", name, was.cpus, is.cpus)
 		case is.mems != was.mems && !gainsMemory:
 			lost.add(p, podMoved, "%s had NUMA nodes %s, now %s", name, was.mems, is.mems)
-		case had.memory != has.memory && !gainsMemory:
+		case had.memory != has.memory && !gainsMemory && !after.reusesMemoryOf(name, had):
 			lost.add(p, podMoved, "%s had memory %q, now %q", name, had.memory, has.memory)
 		case had.devices != has.devices:
 			lost.add(p, podMoved, "%s had devices %q, now %q", name, had.devices, has.devices)
@@ -99,6 +99,19 @@ func compare(before, after view) harms {
 		}
 	}
 	return lost
+}
+
+// reusesMemoryOf reports whether the memory that a gated init container had is still reserved for its pod, on the same NUMA
+// nodes. The kubelet moves such memory to the entry of a later container, which runs only after the init container has ended.
+func (v view) reusesMemoryOf(name string, had assignment) bool {
+	var reserved int64
+	for other, has := range v.assigned {
+		_, runs := v.held[other]
+		if podOf(other) == podOf(name) && has.memoryNodes == had.memoryNodes && (other == name || !runs) {
+			reserved += has.memoryBytes
+		}
+	}
+	return v.pods[podOf(name)].gatedInit(name) && reserved >= had.memoryBytes
 }
 
 // intrudesOn returns a container of another pod that still runs on its exclusive CPUs, and

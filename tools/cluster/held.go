@@ -26,6 +26,7 @@ type assignment struct {
 	cpus        string
 	memory      string // sizes and NUMA nodes
 	memoryBytes int64
+	memoryNodes string
 	devices     string
 }
 
@@ -91,6 +92,7 @@ func (b books) assignment(uid, container string) assignment {
 	for _, block := range b.memory.Entries[uid][container] {
 		blocks = append(blocks, fmt.Sprintf("%d of %s on %d", block.Size, block.Type, block.NUMAAffinity))
 		a.memoryBytes += block.Size
+		a.memoryNodes = fmt.Sprint(block.NUMAAffinity)
 	}
 	for _, entry := range b.devices.Data.PodDeviceEntries {
 		if entry.PodUID != uid || entry.ContainerName != container {
