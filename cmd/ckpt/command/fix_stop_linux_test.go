@@ -248,22 +248,6 @@ func TestNarrowFixNamesThePodsOfAnotherMissingFile(t *testing.T) {
 	}
 }
 
-// A script that has stopped the kubelet starts it again if ckpt fix exits 0.
-func TestNarrowFixFailsIfTheStartWouldHarmPods(t *testing.T) {
-	for scope, want := range map[string]int{
-		namedCPUFile: exitBad,
-		namedCPUFile + " /var/lib/kubelet/" + fakenode.DeviceFile: exitBad,
-		"--only cpu":                   exitBad,
-		"--allow-loss " + namedCPUFile: exitGood,
-	} {
-		t.Run(scope, func(t *testing.T) {
-			damagedNode(t, "inactive dead", func(n *fakenode.Node) { delete(n.Files, fakenode.MemoryFile) })
-			says(t, "fix --yes --root host "+scope, want, "wrote", "memory_manager_state is missing")
-			wantVerbs(t, "")
-		})
-	}
-}
-
 // After a drain, the kubelet may remove the entries of the deleted pods at any time.
 func TestFixOutlastsTheCleanUpAfterADrain(t *testing.T) {
 	// The output of ckpt goes to the file "said", which is empty until the plan has been made.

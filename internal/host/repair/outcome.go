@@ -55,9 +55,7 @@ func (j *Job) leavesProblem() bool {
 	serviceCannotStart := j.Steps.Obstacle != nil && j.Plan.Scope != LastFix // an undo need not leave a working kubelet
 	// Unlogged has the backups that an undo does not restore, because the log of fixes does not list them.
 	backupNotRestored := len(j.Plan.Unlogged) > 0
-	// A repair of only some files can leave pods at risk, and a script must not go on to start the kubelet then.
-	startWouldHarm := j.Applied.Written && j.Plan.Outlook == WillHarm && !j.AllowLoss && j.Plan.Scope != LastFix
-	return serviceCannotStart || j.Plan.leavesFileBroken() || backupNotRestored || startWouldHarm
+	return serviceCannotStart || j.Plan.leavesFileBroken() || backupNotRestored
 }
 
 func (p *Plan) leavesFileBroken() bool {
