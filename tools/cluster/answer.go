@@ -102,8 +102,8 @@ type rehearsal struct {
 	plan []string // the files that it writes, with their hashes
 	// after is the answer for the repaired node. fix prints it, but not in its JSON.
 	after answer
-	// resealPlan is the text of the plan with --reseal, which has the risks of the edit.
-	resealPlan string
+	// planText is the printed plan for named files. It has the risks of an edit, and those of faults in other files.
+	planText string
 }
 
 func (r *repair) refused() bool { return !r.Written && r.exit != 0 }
@@ -170,8 +170,8 @@ func (p program) fixCopy(archive, podList string, flags []string) (*repair, erro
 		node = append(node, podsFlag, list)
 	}
 	others := slices.DeleteFunc(slices.Clone(flags), func(flag string) bool { return flag == podsFlag })
-	if slices.Contains(flags, resealFlag) {
-		r.resealPlan, _ = output(p(slices.Concat([]string{"fix", "--dry-run"}, node, others)...)) // it fails as the next command does
+	if namesFiles := slices.ContainsFunc(flags, filepath.IsAbs); namesFiles {
+		r.planText, _ = output(p(slices.Concat([]string{"fix", "--dry-run"}, node, others)...)) // it fails as the next command does
 	}
 	r.exit, err = p.run(r, slices.Concat([]string{"fix", "--yes"}, node, others)...)
 	if err != nil || !r.Written {

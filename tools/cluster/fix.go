@@ -50,6 +50,7 @@ func (op *operator) fix(line string) error {
 	}
 	r.FixStoppedKubelet = worked && op.serviceState() != service
 	op.started = op.serviceState() != service && op.kubeletRuns()
+	r.FixStartedKubelet = op.started
 	// Before an upgrade, fix leaves the kubelet stopped on purpose, so that it does not write the old format again.
 	awaitsUpgrade := real.Written && r.Question.NextRelease != ""
 	if !worked || awaitsUpgrade {
@@ -74,11 +75,11 @@ func (op *operator) reseal() error {
 
 var rejectionWarning = regexp.MustCompile(`reject|(will|may) stop`)
 
-// namedInResealPlan returns the harmed pods that the plan has named. A warning of other CPUs does not announce a rejection.
-func (r rehearsal) namedInResealPlan(harms []harm) (named []threat) {
+// namedInPlan returns the harmed pods that the plan has named. A warning of other CPUs does not announce a rejection.
+func (r rehearsal) namedInPlan(harms []harm) (named []threat) {
 	for _, h := range harms {
-		isUnderstated := h.Kind == podStopped && !rejectionWarning.MatchString(r.resealPlan)
-		if strings.Contains(r.resealPlan, "/"+h.Pod) && !isUnderstated {
+		isUnderstated := h.Kind == podStopped && !rejectionWarning.MatchString(r.planText)
+		if strings.Contains(r.planText, "/"+h.Pod) && !isUnderstated {
 			named = append(named, threat{Pod: h.UID})
 		}
 	}

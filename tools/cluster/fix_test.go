@@ -48,8 +48,27 @@ func TestJudgeReseal(t *testing.T) {
 	} {
 		r := recording{Question: question{Kind: resealTrial, Edit: handEdit{Change: cpusMoved}},
 			Fix: []string{resealFlag, allowLossFlag}, Outcome: outcome{Started: true, Harms: c.harms}}
-		fix := &repair{Written: true, rehearsal: rehearsal{resealPlan: c.plan}}
+		fix := &repair{Written: true, rehearsal: rehearsal{planText: c.plan}}
 		if got, _ := r.verdicts(answers{repair: fix, withPods: answerOf(t, 1, fixes)}); got.class != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+func TestJudgeNamedFix(t *testing.T) {
+	rejected := outcome{Started: true, Harms: []harm{{Pod: "a", UID: "a", Kind: podStopped, Text: "rejected"}}}
+	for _, c := range []struct {
+		plan      string
+		fixStarts bool
+		want      class
+	}{
+		{"ns/a will be rejected", false, lossy},
+		{"ns/b will be rejected", false, harmfulFix},
+		{"ns/a will be rejected", true, harmfulFix},
+	} {
+		r := recording{Question: question{Kind: fixTrial, Named: true}, FixStartedKubelet: c.fixStarts, Outcome: rejected}
+		fix := &repair{Written: true, rehearsal: rehearsal{planText: c.plan}}
+		if got, _ := r.verdicts(answers{repair: fix}); got.class != c.want {
 			t.Errorf("%+v: got %v", c, got)
 		}
 	}

@@ -53,6 +53,8 @@ type recording struct {
 	StoppedCritical string `json:"stoppedCritical,omitempty"`
 	// FixStoppedKubelet says that the last ckpt fix found the kubelet working, and stopped or restarted it.
 	FixStoppedKubelet bool `json:"fixStoppedKubelet,omitempty"`
+	// FixStartedKubelet says that the last ckpt fix started the kubelet itself.
+	FixStartedKubelet bool `json:"fixStartedKubelet,omitempty"`
 	// Stranded says that ckpt fix found the kubelet working, and left it failing.
 	Stranded bool `json:"stranded,omitempty"`
 	// Unheeded is the outcome on a twin of the node, where the advice was ignored.

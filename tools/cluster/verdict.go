@@ -158,8 +158,9 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 			announced = append(announced, f.Loses...)
 		}
 	}
-	if allowLoss {
-		announced = append(announced, fix.namedInResealPlan(r.Outcome.Harms)...)
+	// The exit code for named files is only about those files. So only the plan warns an operator who starts the kubelet by hand.
+	if allowLoss || (r.Question.Named && !r.FixStartedKubelet) {
+		announced = append(announced, fix.namedInPlan(r.Outcome.Harms)...)
 	}
 	named, hasUnnamedCost := said.advised.costs()
 	if slices.Contains(r.Fix, podsFlag) { // a doubt that the list of pods ends excuses nothing
