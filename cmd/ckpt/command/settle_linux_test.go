@@ -283,3 +283,44 @@ func TestWaitBeginsAgainWhenAPodEnds(t *testing.T) {
 		}
 	})
 }
+
+// The kubelet takes CPUs or memory from the free pool with one write, and assigns them with the next. It syncs each write, which
+// can take seconds on a busy disk.
+func TestCheckWaitsForTheSecondWriteOfAnAssignment(t *testing.T) {
+	const soon, never = 2 * time.Second, time.Hour
+	for title, c := range effort.FewOf(2, map[string]struct {
+		file       string
+		age, delay time.Duration // of the first write, and until the second
+		args       []string
+		wantCode   exitCode
+		wantWait   time.Duration
+	}{
+		"CPUs":            {fakenode.CPUFile, time.Second, soon, nil, exitGood, soon},
+		"memory":          {fakenode.MemoryFile, time.Second, soon, nil, exitGood, soon},
+		"a named file":    {fakenode.CPUFile, time.Second, soon, []string{namedCPUFile}, exitGood, soon},
+		"no second write": {fakenode.CPUFile, time.Second, never, nil, exitBad, 9 * time.Second},
+		"an old file":     {fakenode.CPUFile, time.Minute, never, nil, exitBad, 0},
+	}) {
+		t.Run(title, func(t *testing.T) {
+			n := newPodNode(t, podNeeds{pinned: true})
+			n.kubeletRuns = true
+			complete := string(n.Files[c.file])
+			states := n.statesWith(n.pods())
+			states[fakenode.CPUFile].(*kubelet.CPUState).DefaultCPUSet = "0-1,5-15"
+			numaNode := states[fakenode.MemoryFile].(*kubelet.MemoryState).MachineState[0]
+			numaNode.NumberOfAssignments++
+			numaNode.MemoryMap["memory"].Reserved += 1 << 20
+			numaNode.MemoryMap["memory"].Free -= 1 << 20
+			n.Encode(c.file, states[c.file])
+			flags := n.write(false)
+			path := flags[1] + "/var/lib/kubelet/" + c.file
+			setModTime(t, path, fakenode.LongAgo.Add(15*time.Second-c.age))
+
+			secondWrite := func() { setContent(t, path, complete) }
+			code, said, waited := verifyDuring(t, c.delay-time.Millisecond, secondWrite, append(flags, c.args...))
+			if code != c.wantCode || waited != c.wantWait {
+				t.Errorf("exit code %d after %v, want %d after %v:\n%s", code, waited, c.wantCode, c.wantWait, said)
+			}
+		})
+	}
+}

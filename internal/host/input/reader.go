@@ -38,7 +38,7 @@ type Reader struct {
 	BackupLog string
 
 	// IsMidUpdate reports whether content may have been read between two writes that belong together. If so, ReadFile reads the file
-	// again. It stops doing that once the content is half a second old, because the writer has then stopped. IsMidUpdate may be nil.
+	// again. It stops doing that once the content is half a second old. IsMidUpdate may be nil.
 	IsMidUpdate func(path string, content []byte) bool
 
 	// Tap records what is read, or replays such a recording; nil: neither.
@@ -51,8 +51,8 @@ type Reader struct {
 	now   func() time.Time // for tests; nil: time.Now
 }
 
-// These control how ReadFile reads a file again that it has caught between two writes; see Reader.IsMidUpdate. A kubelet needs a
-// millisecond between those writes, or 90 on a very busy machine.
+// These control how ReadFile reads a file again that it has caught between two writes; see Reader.IsMidUpdate. A kubelet
+// normally needs a millisecond between those writes.
 const (
 	rereadDelay  = 50 * time.Millisecond  // the wait before each further read
 	maxUpdateAge = 500 * time.Millisecond // an older file is not read again

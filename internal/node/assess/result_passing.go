@@ -3,8 +3,11 @@ package assess
 import (
 	"slices"
 
+	"k8s.io/utils/cpuset"
+
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -27,6 +30,12 @@ func (r *Result) PassingObjections() (pods []string) {
 		if len(pods) == 0 {
 			pods = append(pods, "")
 		}
+	}
+	// The kubelet needs two writes for each assignment, and on a busy disk they can be seconds apart.
+	onlineCPUs := func() string { return cpuset.New(n.Machine.Online()...).String() }
+	isMidUpdate := func(p problem.Problem) bool { return startup.IsMidUpdate(p.File, n.Files[p.File], onlineCPUs) }
+	if n.Running != nil && n.Running.MayBeAdmitting() && slices.ContainsFunc(decisiveProblems(a.found), isMidUpdate) {
+		pods = append(pods, "")
 	}
 	// A pod that is deleted by force loses its entries one file after another, while its containers still run.
 	for _, p := range a.found {
