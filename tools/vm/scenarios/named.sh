@@ -37,7 +37,10 @@ check 'a harmless edit needs no --allow-loss' '
 	same; edit "$harmless"
 	exits 0 ckpt fix --reseal --yes $CPU; says "is running"; await not grep -q gone $CPU; same'
 
-swap='(.entries | keys) as [$a, $b] | .entries |= (.[$a].main as $x | .[$b].main as $y | .[$a].main = $y | .[$b].main = $x)'
+# Two pods swap the CPUs of their main containers. If main has reused the CPU of an init container, that entry changes too.
+swap='def cpus: split(",") | map(split("-") | map(tonumber) | range(.[0]; .[-1] + 1) | tostring);
+	[.entries[].main | cpus] as [$a, $b] | ([$a + $b, $b + $a] | transpose | map({(.[0]): .[1]}) | add) as $other
+	| .entries[][] |= (cpus | map($other[.] // .) | join(","))'
 check 'a risky edit is refused' '
 	edit "$swap"; pid=$(unit MainPID)
 	exits 1 ckpt fix --reseal --yes $CPU; says --allow-loss; cmp $CPU edited; [[ $(unit MainPID) = $pid ]]'
