@@ -63,8 +63,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, found *host.Places, form
 	defer status.clearLine()
 
 	assessOne := func(_ *worker, p place) nodeResult { return o.assessPlace(cmd, flags, p) }
-	w, show := cmd.OutOrStdout(), o.reportOptions()
-	out := &nodePrinter{w: w, format: format, show: show, summary: report.NewNodes(w, format, show), nodes: newNodeLocator(o.root)}
+	out := newNodePrinter(cmd.OutOrStdout(), format, o.reportOptions(), o.root)
 	code := assess.Good
 	var unread unreadError
 	for result, interrupted := range inOrder(cmd.Context(), markIfSeveralNodes(places), workerCount(), assessOne) {
@@ -133,6 +132,10 @@ type nodePrinter struct {
 	// worst is the first of the nodes with the worst answer, which is worstCode.
 	worst     host.Place
 	worstCode exitCode
+}
+
+func newNodePrinter(w io.Writer, format report.Format, show report.Options, root string) *nodePrinter {
+	return &nodePrinter{w: w, format: format, show: show, summary: report.NewNodes(w, format, show), nodes: newNodeLocator(root)}
 }
 
 // add takes the result for one node. One of several nodes goes into the summary. The answer for the only node is kept

@@ -73,8 +73,7 @@ func (p *Page) Rows(rows ...Row) {
 		}
 	}
 	for _, r := range rows {
-		padding := strings.Repeat(" ", max(labelWidth-termtext.Width(termtext.Sanitize(r.Label)), 0))
-		head := []Span{{Text: "  "}, Faint.Say(r.Label + padding), {Text: "  "}}
+		head := []Span{{Text: "  "}, Faint.Say(padRight(r.Label, labelWidth)), {Text: "  "}}
 		switch {
 		case r.Text == "": // skipped
 		case r.isCopyable():

@@ -84,3 +84,8 @@ func splitWords(text string) (list []string) {
 	}
 	return list
 }
+
+// padRight appends spaces to s until it fills width columns when it is printed.
+func padRight(s string, width int) string {
+	return s + strings.Repeat(" ", max(width-termtext.Width(termtext.Sanitize(s)), 0))
+}

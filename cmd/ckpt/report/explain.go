@@ -102,10 +102,7 @@ func (f File) explanationRows(a *fileanswer.Answer, o Options) output.Rows {
 		rows.Add("note", readers.Losses()...) // such as the fields that older kubelets ignore
 	}
 	// If the file is damaged or the cause is known, the findings are only consequences, and would distract from the cause.
-	isKnown := func(e kubelet.Explanation) bool {
-		return e.Kind != kubelet.KindUnknown && e.Confidence != kubelet.Possible
-	}
-	if f.Verdict.Damage == nil && !slices.ContainsFunc(f.Explanations, isKnown) {
+	if f.Verdict.Damage == nil && !f.causeIsKnown() {
 		f.addFindings(&rows)
 	}
 	return rows
@@ -136,6 +133,14 @@ func (f File) intactEntries(o Options) string {
 		return ""
 	}
 	return words.Plural(len(pods), "the entry of pod ", "the entries of pods ") + words.And(pods...)
+}
+
+// causeIsKnown reports whether the diagnosis has found a likely or certain cause for the file's damage. A cause that is
+// merely possible does not count.
+func (f File) causeIsKnown() bool {
+	return slices.ContainsFunc(f.Explanations, func(e kubelet.Explanation) bool {
+		return e.Kind != kubelet.KindUnknown && e.Confidence != kubelet.Possible
+	})
 }
 
 // maxAlike is the largest number of findings with the same code that a page lists. The rest are only counted.

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -13,6 +14,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
+
+// storeManifest converts a manifest to its stored form, in the current format.
+func storeManifest(v Manifest) storedManifest {
+	return storedManifest{Format: currentFormat, Masked: v.Masked, Facts: storeFacts(v.Facts), Index: storedIndex(v.Index)}
+}
+
+// loadManifest converts the stored form of a manifest back.
+func loadManifest(s storedManifest) Manifest {
+	return Manifest{Masked: s.Masked, Facts: loadFacts(s.Facts), Index: input.Index(s.Index)}
+}
 
 func storeFacts(v Facts) storedFacts {
 	return storedFacts{

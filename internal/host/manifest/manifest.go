@@ -76,8 +76,7 @@ type Facts struct {
 
 // Encode returns m in the current format.
 func Encode(m Manifest) ([]byte, error) {
-	stored := storedManifest{Format: currentFormat, Masked: m.Masked, Facts: storeFacts(m.Facts), Index: storedIndex(m.Index)}
-	return json.MarshalIndent(stored, "", "\t")
+	return json.MarshalIndent(storeManifest(m), "", "\t")
 }
 
 // Decode reads a manifest of any known format, and refuses unknown fields and documents that would take too much
@@ -103,7 +102,7 @@ func Decode(text []byte) (Manifest, error) {
 	if err := decoder.Decode(&stored); err != nil {
 		return Manifest{}, fmt.Errorf("is damaged, or needs a newer ckpt: %w", err)
 	}
-	return Manifest{Masked: stored.Masked, Facts: loadFacts(stored.Facts), Index: input.Index(stored.Index)}, nil
+	return loadManifest(stored), nil
 }
 
 // countCPUs counts the CPUs in all strings of a JSON document that parse as CPU lists, such as "0-3,8", to bound the

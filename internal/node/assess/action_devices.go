@@ -29,7 +29,7 @@ func (ev evictor) endUnderCordon(pods []startup.Holder) []Action {
 		resumes = append(resumes, Action{Kind: ResumePods, Text: resume, Pods: ev.podsOf(group), when: restarting})
 		pods = filter(pods, func(h startup.Holder) bool { return !problem.HasPod(group, h.Pod) })
 	}
-	steps := append(ev.endPods(pods, "delete", stake.instructionUnderCordon, ev.deletePod), pauses...)
+	steps := append(ev.deleteUnderCordon(pods), pauses...)
 	isInWords := func(a Action) bool { return a.Run == "" }
 	if slices.ContainsFunc(steps, isInWords) { // kubectl delete waits by itself
 		steps = append(steps, Action{Kind: Manual, Text: "wait until every pod named in the previous steps has ended", when: restarting})

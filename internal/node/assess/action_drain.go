@@ -29,10 +29,7 @@ type evictor struct{ *Scenario }
 func (ev evictor) candidates(pods []startup.Holder) []candidate {
 	remaining := filter(pods, ev.mayRun)
 	if unfit := ev.daemonsThatNeverFit(remaining); len(unfit) > 0 {
-		names := namedPods(ev.Node, unfit)
-		change := ev.stopAction("change the requests of "+names+", or keep "+words.Plural(len(unfit), "it", "them")+" off this node for good", unfit)
-		change.note = "the kubelet would also reject a replacement for " + names + ", even on an empty node"
-		return []candidate{{actions: []Action{change}, needsKubelet: true, concedes: true}}
+		return []candidate{{actions: []Action{ev.changeRequests(unfit)}, needsKubelet: true, concedes: true}}
 	}
 	if ev.drainMayHelp(pods) {
 		return []candidate{{actions: []Action{ev.drain()}, needsKubelet: true}}
@@ -197,6 +194,14 @@ func (ev evictor) daemonsThatNeverFit(pods []startup.Holder) []startup.Holder {
 	in := ev.startInput()
 	simulated := admission.New(&in, &ev.Start)
 	return filter(daemons, func(h startup.Holder) bool { return simulated.NeverFits(h.Pod) })
+}
+
+// changeRequests returns the instruction for pods that cannot run on the node with their present requests.
+func (ev evictor) changeRequests(pods []startup.Holder) Action {
+	names, count := namedPods(ev.Node, pods), len(pods)
+	a := ev.stopAction("change the requests of "+names+", or keep "+words.Plural(count, "it", "them")+" off this node for good", pods)
+	a.note = "the kubelet would also reject a replacement for " + names + ", even on an empty node"
+	return a
 }
 
 // removePods changes the snapshot n as if the kubelet had stopped some pods. isRemoved selects them by UID. Of the

@@ -107,6 +107,16 @@ func (ev evictor) endPods(
 	return actions
 }
 
+// deletePods returns the actions that have running pods replaced by new ones. None of the pods may be static.
+func (ev evictor) deletePods(pods []startup.Holder) []Action {
+	return ev.endPods(pods, "recreate", stake.instruction, ev.deletePod)
+}
+
+// deleteUnderCordon is like deletePods, for a cordoned node.
+func (ev evictor) deleteUnderCordon(pods []startup.Holder) []Action {
+	return ev.endPods(pods, "delete", stake.instructionUnderCordon, ev.deletePod)
+}
+
 func (ev evictor) deletePod(uid string) Action {
 	pod := ev.Node.Pods[uid]
 	a := commandAction(RestartPods, "kubectl delete pod -n "+pod.Namespace+" "+pod.Name, nil)

@@ -89,8 +89,7 @@ func (ev evictor) recreateIfUnpinned(pods []startup.Holder) []Action {
 
 // recreateEach returns the actions that recreate the given pods, so that the kubelet admits them as new pods.
 func (ev evictor) recreateEach(pods []startup.Holder) []Action {
-	deletable := filter(pods, func(h startup.Holder) bool { return !ev.podBeforeActions(h.Pod).IsStatic() })
-	actions := ev.endPods(deletable, "recreate", stake.instruction, ev.deletePod)
+	actions := ev.deletePods(filter(pods, func(h startup.Holder) bool { return !ev.podBeforeActions(h.Pod).IsStatic() }))
 	// A static pod is admitted anew only if its manifest goes away and comes back. kubectl would delete only its mirror pod.
 	if static := ev.byAccess(pods).static; static != nil {
 		text := "move " + ev.manifestsOf(static) + " out of " + ev.manifestDir() +

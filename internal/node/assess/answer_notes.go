@@ -16,6 +16,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
+// kubeadmNote returns a warning that kubeadm upgrade overwrites the kubelet's configuration file, or "" if that does not
+// matter. It matters if the answer advises an edit of that file. It also matters if the answer is about another
+// release, and that file sets a static policy.
 func (an answerer) kubeadmNote(a *Answer) string {
 	n, settings := an.Node, an.settings()
 	// minikube sets up its nodes with kubeadm, but its users never run kubeadm upgrade.

@@ -189,6 +189,9 @@ func (ch readmissionCheck) rejectionHeadline(p problem.Problem) string {
 	return willOrMay(p) + verb + podsPhrase(ch.Node, rejected)
 }
 
+// candidates returns the possible solutions for pods that a restarted kubelet rejects or moves, the preferred one first.
+// They depend on the cause. The standard candidates apply if ckpt fix solves the problem, or if the cause has no
+// solution of its own.
 func (ch readmissionCheck) candidates(p problem.Problem) []candidate {
 	if ch.repairOf(p) != nil {
 		return ch.standardCandidates(p)

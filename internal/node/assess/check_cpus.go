@@ -81,6 +81,9 @@ func (ch changedCPUsCheck) describeIgnoredPodCPUs(p problem.Problem) Problem {
 	return d
 }
 
+// candidates returns the standard candidates for a cpu_manager_state that does not match the
+// machine's CPUs. Where the cause can be undone, that comes first: drop strict-cpu-reservation on OpenShift, bring
+// offline CPUs online, or turn the pod-level feature gate on again.
 func (ch changedCPUsCheck) candidates(p problem.Problem) []candidate {
 	const gate = kubelet.GatePodLevelResourceManagers
 	standard := ch.standardCandidates(p)

@@ -63,8 +63,7 @@ func mergeGateProblems(all []Problem) (merged []Problem) {
 	for _, p := range all {
 		earlier := findFirst(merged, func(other Problem) bool {
 			bothAboutGates := p.gates != nil && other.gates != nil
-			lockedAlike := p.Cause != problem.GateLocked || p.Was == other.Was
-			return bothAboutGates && p.Cause == other.Cause && lockedAlike && slices.Equal(p.Gate.Needs, other.Gate.Needs)
+			return bothAboutGates && areRefusedAlike(p.Problem, other.Problem)
 		})
 		if earlier == nil {
 			merged = append(merged, p)
@@ -74,6 +73,12 @@ func mergeGateProblems(all []Problem) (merged []Problem) {
 		earlier.headline, earlier.cause = gatesHeadline(earlier.gates), gatesCause(earlier.gates)
 	}
 	return merged
+}
+
+// areRefusedAlike reports whether two gates are both unknown, are locked to the same value, or need the same others.
+func areRefusedAlike(a, b problem.Problem) bool {
+	lockedAlike := a.Cause != problem.GateLocked || a.Was == b.Was
+	return a.Cause == b.Cause && lockedAlike && slices.Equal(a.Gate.Needs, b.Gate.Needs)
 }
 
 // gatesHeadline returns the headline for feature gates that the kubelet refuses in the same way, such as

@@ -89,6 +89,9 @@ const maxListedChanges = 2
 // slightChange is an upper bound for how much a NUMA node's memory varies between boots.
 const slightChange = 256 << 20
 
+// describeChangedMemoryTotals says by how much the memory or hugepages of NUMA nodes have changed. A single change is
+// the headline. Several changes get a summary as the headline, and are listed below it if there are at most maxListedChanges.
+// Only changes that are shown get an explanation: a cause if all are slight, or a note if pods are affected and hugepages have shrunk.
 func describeChangedMemoryTotals(p problem.Problem) Problem {
 	clauses := memoryChangeClauses(p.Memory)
 	const summary = "the memory of the NUMA nodes has changed"
@@ -158,6 +161,8 @@ func sizeOfChange(change startup.MemoryChange) uint64 {
 	return max(change.Was, change.Is) - min(change.Was, change.Is)
 }
 
+// candidates returns the standard candidates for a memory_manager_state that does not match the
+// node. If reservedMemory has changed, restoring the value that the file records is among them.
 func (ch changedMemoryCheck) candidates(p problem.Problem) []candidate {
 	before := recordedReservations(ch.Node)
 	if p.Code != finding.ReservedMemory.Code || len(before) == 0 {

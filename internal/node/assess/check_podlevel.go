@@ -127,6 +127,7 @@ func (ch unsupportedPodLevelCheck) describe(p problem.Problem) Problem {
 	return d
 }
 
+// candidates returns the standard candidates. If the operator has turned the gate off, turning it on again is among them.
 func (ch unsupportedPodLevelCheck) candidates(p problem.Problem) []candidate {
 	const gate = startup.GatePodLevel
 	if isOn, isSet := ch.settings().FeatureGates[gate]; isSet && !isOn {

@@ -64,6 +64,8 @@ func (ch policyTurnedOffCheck) describe(p problem.Problem) Problem {
 	return Problem{headline: headline, cause: p.Field + " is " + p.Is + " instead of " + p.Was}
 }
 
+// candidates returns three solutions for pods that are pinned while the policy is off, in order: turn the policy on
+// again, evict the pods, or accept the loss. The first has a note on how to keep the policy off instead.
 func (ch policyTurnedOffCheck) candidates(p problem.Problem) []candidate {
 	// The check finds this problem only if the state file is missing or does not decode, so one that exists is damaged.
 	_, isDamaged := ch.Node.Files[p.File]
@@ -94,6 +96,9 @@ func (ch policyChangeCheck) describe(p problem.Problem) Problem {
 	return Problem{headline: fmt.Sprintf("%s changed from %s to %s", p.Field, p.Was, p.Is)}
 }
 
+// candidates returns the possible solutions for a state file that was written under another policy, p.Was. Besides the
+// standard candidates, they include setting the policy back to p.Was. That is left out if p.Was is not a valid policy,
+// or if the file lists no pod and ckpt fix has no repair for it.
 func (ch policyChangeCheck) candidates(p problem.Problem) []candidate {
 	// p.Pods are only the pods that the file lists. A repair can harm others too, such as a pod that gets no entry for a
 	// container that has yet to start.

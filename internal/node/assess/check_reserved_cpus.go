@@ -30,6 +30,10 @@ func (ch reservedCPUConflictCheck) describe(p problem.Problem) Problem {
 // chosen the CPUs with reservedSystemCPUs.
 func earlierPickOf(p problem.Problem) string { return p.Better }
 
+// candidates returns the possible solutions if the reserved CPUs conflict with cpu_manager_state. Besides the standard
+// ones (ckpt fix, eviction, accepting a loss), they are edits that set reservedSystemCPUs to other CPUs. If a reserved
+// cgroup rules out that field, the edits reserve fewer CPUs instead. There are no edits if the user has set the
+// reservation with --set.
 func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 	if ch.asksAbout("reservedSystemCPUs", "kubeReserved.cpu", "systemReserved.cpu") {
 		return ch.standardCandidates(p)

@@ -16,13 +16,7 @@ import (
 // before the candidates of the problem's own check. It leaves out edits that Bottlerocket's API cannot make. It also
 // leaves out edits that take back a --set change, unless the kubelet refuses the configuration.
 func (ch checker) candidatesFor(p problem.Problem) []candidate {
-	var all []candidate
-	for _, r := range ch.respellings() { // the kubelet ignores a misspelt field, which can cause nearly any problem
-		if editHelps(p, ch, newChecker(r.corrected)) {
-			all = append(all, changing(respellAction(ch.Node, r.Misspelling)))
-		}
-	}
-	all = append(all, ch.checkOf(p).candidates(p)...)
+	all := append(ch.spellingCandidates(p), ch.checkOf(p).candidates(p)...)
 	all = slices.DeleteFunc(all, func(c candidate) bool { return hasImpossibleEdit(ch.Node, c.actions) })
 	return ch.respectingQuestion(p, all)
 }
@@ -211,6 +205,18 @@ func (ch checker) fixesWithoutLoss(p problem.Problem) bool {
 	return c != nil && !c.Lossy()
 }
 
+// spellingCandidates returns a candidate for each misspelt field of the configuration whose correction solves the
+// problem p, or brings it nearer to a solution. The kubelet ignores a misspelt field, which can cause nearly any
+// problem.
+func (ch checker) spellingCandidates(p problem.Problem) (all []candidate) {
+	for _, r := range ch.respellings() {
+		if editHelps(p, ch, newChecker(r.corrected)) {
+			all = append(all, changing(respellAction(ch.Node, r.Misspelling)))
+		}
+	}
+	return all
+}
+
 // editHelps reports whether an edit solves the problem p, or brings it nearer to a solution. before and after check the
 // node without and with the edit.
 func editHelps(p problem.Problem, before, after checker) bool {
@@ -240,6 +246,8 @@ func (ch checker) respectingQuestion(p problem.Problem, all []candidate) []candi
 	return append(respecting, overriding...)
 }
 
+// fixAction returns the ckpt fix command that solves a problem. If the fix needs evidence that only the live node has,
+// and ckpt does not read the live node now, the command is to be run on the node.
 func (ch checker) fixAction(p problem.Problem) Action {
 	if needsNode := ch.blockingGap() != nil && !ch.Node.Live && !ch.onlyRestores(p); needsNode {
 		return ch.command.fix(onNodeItself, ch.releaseFlagForFix(p))

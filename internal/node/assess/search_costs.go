@@ -119,7 +119,7 @@ func (t *trial) lossyChanges() []remedy.Change {
 //   - The step deletes a state file that pods need.
 func (out *solution) addCosts(st step, d *Problem) {
 	switch {
-	case st.letsLossHappen && (d.headline == "" || newChecker(st.at.original()).stops()): // the first line does not name the loss
+	case st.letsLossHappen && !isLossInFirstLine(st, d):
 		loss := st.at.describe(st.Problem)
 		out.costs = addOnce(out.costs, separateProblem+loss.lossOnceStarted())
 		d.cause, d.details = "", nil
@@ -131,6 +131,13 @@ func (out *solution) addCosts(st step, d *Problem) {
 // deletesNeededFile reports whether the step deletes a state file, and pods lose something by that. No other step that
 // is verified byChange makes pods lose anything.
 func (st step) deletesNeededFile() bool { return st.loses && st.proof() == byChange }
+
+// isLossInFirstLine reports whether the answer's first line is about d, the loss that the step st lets happen. That is so
+// if d has a headline, and the kubelet starts on the node as it is.
+func isLossInFirstLine(st step, d *Problem) bool {
+	stopsNow := newChecker(st.at.original()).stops()
+	return d.headline != "" && !stopsNow
+}
 
 // addCostsOfActions adds a cost for each action that deletes pods which will not come back. If the action is only an
 // alternative, it adds a note instead. It also adds the actions' own notes.

@@ -20,10 +20,7 @@ func solveFor(ch checker) solution {
 	}
 	ch.Plan = whole.Plan // the search for damage is slow, so it must not run again
 	all := out.problems
-	isAskedAbout := func(p Problem) bool { // p is in the file, or causes a problem there
-		isSame := func(own problem.Problem) bool { return own.Code == p.Code && own.Field == p.Field && own.Arg == p.Arg }
-		return p.File == ch.File || (p.File == "" && slices.ContainsFunc(ch.problems(), isSame))
-	}
+	isAskedAbout := func(p Problem) bool { return concernsAskedFile(ch, p) }
 	out.problems = filter(all, isAskedAbout)
 	out.separate = slices.DeleteFunc(all, isAskedAbout)
 	out.nodeStops = newChecker(whole).stops()
@@ -33,6 +30,12 @@ func solveFor(ch checker) solution {
 		}
 	}
 	return out
+}
+
+// concernsAskedFile reports whether a problem of the whole node is in the file that is asked about, or causes a problem there.
+func concernsAskedFile(ch checker, p Problem) bool {
+	isSame := func(own problem.Problem) bool { return own.Code == p.Code && own.Field == p.Field && own.Arg == p.Arg }
+	return p.File == ch.File || (p.File == "" && slices.ContainsFunc(ch.problems(), isSame))
 }
 
 // pathToFix returns the PATH with which ckpt fix repairs the copy that the user has named, or "" if the solution is for the node

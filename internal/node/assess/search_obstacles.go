@@ -20,10 +20,7 @@ func (x *search) obstacles(at checker) []obstacle {
 		return all
 	}
 	for _, p := range at.harmfulProblems() {
-		_, existsNow := x.node.Node.Files[p.File]
-		_, existsThen := at.beforeDeletion().Files[p.File]
-		// A step that deletes a file names the loss as its own cost, and the answer must not call the file missing.
-		if isDeletedByStep := p.Code == finding.FileMissing.Code && existsNow && !existsThen; !isDeletedByStep {
+		if !x.isLossByAdvisedDeletion(at, p) {
 			all = append(all, x.newObstacle(at, p))
 		}
 	}
@@ -33,6 +30,14 @@ func (x *search) obstacles(at checker) []obstacle {
 	}
 	x.known[at.Scenario] = all
 	return all
+}
+
+// isLossByAdvisedDeletion reports whether p is about a file that only a simulated step has deleted. That step names the loss as
+// its own cost, and the answer must not call the file missing.
+func (x *search) isLossByAdvisedDeletion(at checker, p problem.Problem) bool {
+	_, existsNow := x.node.Node.Files[p.File]
+	_, existsThen := at.beforeDeletion().Files[p.File]
+	return p.Code == finding.FileMissing.Code && existsNow && !existsThen
 }
 
 // newObstacle returns the problem p of the scenario at, together with the candidates that may solve it. A candidate

@@ -54,7 +54,7 @@ func cutAtQuotes(blob []byte, vouched Words) []piece {
 		// A terminal may have wrapped the line, and a truncated file may end in the middle of an escape.
 		text := strings.TrimSuffix(unwrap.Replace(string(p.text)), `\`)
 		switch {
-		case at.isKey && (isObjectName(text) || IsName(text) || isResourceName(text)):
+		case at.isKey && isPlausibleKey(text):
 			p.kept, lastKey = len(p.text), text
 		case at.followsKey && messageFields.Has(lastKey) && base64Text().MatchString(text):
 			p.messageField = lastKey
@@ -104,6 +104,12 @@ func positionOf(pieces []piece, i int) position {
 		followsKey: strings.HasSuffix(before, ":"),
 		isListItem: strings.HasSuffix(before, "[") || before == ",",
 	}
+}
+
+// isPlausibleKey reports whether a kubelet can have written text as a key in a state file: a field, a UID, or the name of a
+// container or a resource.
+func isPlausibleKey(text string) bool {
+	return isObjectName(text) || IsName(text) || isResourceName(text)
 }
 
 // isPlausibleValue reports whether a kubelet can have written the string text at this position under key. A device ID is also

@@ -63,8 +63,7 @@ var settingRun = lazyregexp.New(`(\\u[02]0..|\\x..|\\[^uU])|hugepages-|\\?[\pL\p
 func (r redactor) redact(text string) string {
 	isPublic := func(word string) bool { return r.public.Has(word) || vocabulary().allows(word) }
 	return settingRun().ReplaceAllStringFunc(text, func(run string) string {
-		isEscape := run[0] == '\\' && settingRun().FindStringSubmatch(run)[1] != "" // such as \n
-		if isEscape || allWords(run, isPublic) {
+		if isEscapeSequence(run) || allWords(run, isPublic) {
 			return run
 		}
 		if r.masks[run] == "" {
@@ -72,6 +71,12 @@ func (r redactor) redact(text string) string {
 		}
 		return r.masks[run]
 	})
+}
+
+// isEscapeSequence reports whether run, a match of settingRun, is an escaped character such as \n, and not a run of words. The
+// first group of that expression matches such escapes.
+func isEscapeSequence(run string) bool {
+	return run[0] == '\\' && settingRun().FindStringSubmatch(run)[1] != ""
 }
 
 // keepInvalid makes sure that name, an invalid name in the configuration, is still invalid after masking. It tells r to
