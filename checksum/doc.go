@@ -3,8 +3,6 @@
 // Most programs need only [New] and [Checksum.Verify]. They are the kubelet's functions, and
 // take any value. Add [Names] when you rename or move a type that a stored sum covers.
 //
-// The deprecated names exist so that older programs still compile. New code needs none of them.
-//
 // The kubelet does not sum the bytes of a file. It prints the decoded Go value as text and
 // sums that:
 //

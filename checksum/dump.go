@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// maxDepth is the depth to which encoding/json decodes.
-const maxDepth = 10_000
+// MaxDepth is how deeply a value may be nested for [Sum] and [Dump]. Package encoding/json has the same limit.
+const MaxDepth = 10_000
 
 // Dump returns the text that is summed for v. See the package comment.
 func Dump(v any, names Names) (string, error) {
@@ -114,7 +114,7 @@ func (d *dumper) value(v reflect.Value) error {
 	case reflect.Pointer:
 		return d.pointer(v)
 	case reflect.Slice, reflect.Array, reflect.Map, reflect.Struct:
-		if d.level == maxDepth {
+		if d.level == MaxDepth {
 			return unsoundError(v, TooDeep)
 		}
 		d.level++
@@ -189,7 +189,7 @@ func (d *dumper) pointer(v reflect.Value) error {
 			end = "<nil>"
 		case target.Kind() == reflect.Interface:
 			target = target.Elem()
-		case stars == maxDepth:
+		case stars == MaxDepth:
 			return unsoundError(v, EndlessPointer)
 		case slices.ContainsFunc(above, func(p seenPointer) bool { return p.address == target.Pointer() }):
 			end = "<shown>"

@@ -70,7 +70,7 @@ func (d *dumper) hasRenamedType(key reflect.Value) bool {
 // badKey returns the reason why a map key cannot be sorted reproducibly, or "" if it can.
 func badKey(key reflect.Value, level int) (why Reason) {
 	switch kind := key.Kind(); {
-	case level > maxDepth:
+	case level > MaxDepth:
 		return TooDeep
 	case (key.CanFloat() || key.CanComplex()) && !key.Equal(key):
 		return NaNKey

@@ -29,9 +29,10 @@ func (s *Store) Write(key string, data []byte) (err error) {
 
 // Delete removes key and its value, even if the value cannot be read or the disk is full. A missing key is not an error. Delete
 // waits up to one minute for other changes of the key to finish.
-func (s *Store) Delete(key string) error { return s.delete(context.Background(), key) }
+func (s *Store) Delete(key string) error { return s.DeleteContext(context.Background(), key) }
 
-func (s *Store) delete(ctx context.Context, key string) (err error) {
+// DeleteContext is like [Store.Delete], but stops waiting for other changes when ctx ends.
+func (s *Store) DeleteContext(ctx context.Context, key string) (err error) {
 	defer wrapInOpError(&err, "delete", key)
 	unlock, err := s.lockKey(ctx, key)
 	if cannotCreate(err) && s.isMissing(s.helperPath(key, "lck")) {
@@ -201,8 +202,8 @@ func (s *Store) isMissing(path string) bool {
 }
 
 func (s *Store) replace(key string, data []byte, like fs.FileInfo) error {
-	if len(data) > maxSize {
-		return fmt.Errorf("%q would have %w", s.Path(key), &TooLargeError{int64(len(data)), maxSize})
+	if len(data) > DefaultMaxSize {
+		return fmt.Errorf("%q would have %w", s.Path(key), &TooLargeError{int64(len(data)), DefaultMaxSize})
 	}
 	return s.durably(key, func(path, tmp string) error { return s.replaceFile(path, tmp, data, like) })
 }

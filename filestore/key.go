@@ -12,8 +12,12 @@ const maxKey = 250
 
 var keySyntax = regexp.MustCompile(`^[[:alnum:]]([-_.[:alnum:]]*[[:alnum:]])?$`)
 
-// ValidateKey returns an error if a string cannot be a key. The rule is that of the
-// kubelet's store, and keeps every key within the directory.
+// ValidateKey returns an [InvalidKeyError] if a string cannot be a key. A key has 1 to 250 ASCII letters, digits, '-', '_' and '.',
+// with a letter or digit at both ends:
+//
+//	^[[:alnum:]]([-_.[:alnum:]]*[[:alnum:]])?$
+//
+// The kubelet's store has the same rule. It keeps every key within the directory.
 func ValidateKey(key string) error {
 	if len(key) > maxKey || !keySyntax.MatchString(key) {
 		return &InvalidKeyError{key}

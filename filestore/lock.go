@@ -3,20 +3,19 @@ package filestore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
+	"unicode"
 )
 
-// ErrLocked matches the error of a call that gave up waiting for a lock. That error names the lock file, and lslocks(8) shows which
-// process has locked it.
-var ErrLocked = errors.New("locked by a call that has not ended, or by another process")
-
-// patience is how long a call waits for a lock if its context has no deadline.
-const patience = time.Minute
+// DefaultLockTimeout is how long a call waits for a lock if its context has no deadline.
+const DefaultLockTimeout = time.Minute
 
 // courtesy is how long a call lets the process that is next in line go first. It is limited because that process may be suspended.
 const courtesy = time.Second
@@ -25,7 +24,7 @@ func withPatience(ctx context.Context) (context.Context, context.CancelFunc) {
 	if _, ok := ctx.Deadline(); ok {
 		return ctx, func() {}
 	}
-	return context.WithTimeout(ctx, patience)
+	return context.WithTimeout(ctx, DefaultLockTimeout)
 }
 
 // Lock acquires the lock with the given name, which excludes other callers in this process and in others. It waits until ctx ends,
@@ -223,4 +222,22 @@ func (s *Store) lockInProcess(ctx context.Context, path string) (leave func(), e
 		forget()
 		return nil, &LockedError{Path: path, Owner: s.lockOwner(path), Waited: time.Since(start), cause: ctx.Err()}
 	}
+}
+
+// lockOwner names the process that holds a lock file. It asks the kernel only after a wait has
+// failed, so that holders need not write their names.
+func (s *Store) lockOwner(path string) string {
+	if !s.shared {
+		return fmt.Sprintf("%s, pid %d", filepath.Base(os.Args[0]), os.Getpid())
+	}
+	info, err := s.fs.Stat(path)
+	if err != nil {
+		return ""
+	}
+	return strings.Map(func(r rune) rune {
+		if unicode.IsPrint(r) {
+			return r
+		}
+		return '?'
+	}, flockHolder(info))
 }

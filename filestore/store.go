@@ -8,8 +8,6 @@
 // Most programs need only [Open], [Store.Read], [Store.Write] and [Store.Delete], and
 // [Store.Update] to change a value that others change too.
 //
-// The deprecated names exist so that older programs still compile. New code needs none of them.
-//
 // # Guarantees
 //
 // When Write, Update or Delete returns nil, the change is on disk. After a crash at any moment, a key has either its complete old
@@ -37,6 +35,7 @@ package filestore
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -47,18 +46,11 @@ import (
 	"sync/atomic"
 )
 
-var (
-	// ErrKeyNotFound is what Read returns if a key has no value.
-	ErrKeyNotFound = errors.New("key is not found")
-	// ErrUncertain matches the error of a change that may or may not have happened, or that a power cut may undo. Repeat the call,
-	// with a change that is safe to apply twice.
-	ErrUncertain = errors.New("the change may or may not last")
-)
+// DefaultMaxSize is the size in bytes of the largest value. It is far larger than any checkpoint, but small enough to read into
+// memory. The limit cannot be changed.
+const DefaultMaxSize = 256 << 20
 
-const (
-	maxSize = 256 << 20 // far larger than any checkpoint, but small enough to read into memory
-	newMode = 0o600     // of a new file, as in the kubelet's store
-)
+const newMode = 0o600 // of a new file, as in the kubelet's store
 
 // A Store is a directory of values. It is safe for concurrent use and needs no closing.
 type Store struct {
@@ -109,6 +101,9 @@ func Open[F File](fsys FS[F], dir string) (*Store, error) {
 	return s, err
 }
 
+// Dir returns the directory of the store.
+func (s *Store) Dir() string { return s.dir }
+
 // Path returns the path of the file in which the value of key is stored.
 func (s *Store) Path(key string) string { return filepath.Join(s.dir, key) }
 
@@ -157,14 +152,14 @@ func (s *Store) read(path string) ([]byte, fs.FileInfo, error) {
 	}
 	defer closeQuietly(f)
 	var b bytes.Buffer
-	if info.Size() <= maxSize {
+	if info.Size() <= DefaultMaxSize {
 		b.Grow(int(info.Size()) + bytes.MinRead)
-		if _, err := b.ReadFrom(io.LimitReader(f, maxSize+1)); err != nil {
+		if _, err := b.ReadFrom(io.LimitReader(f, DefaultMaxSize+1)); err != nil {
 			return nil, nil, err
 		}
 	}
-	if info.Size() > maxSize || b.Len() > maxSize {
-		return nil, nil, fmt.Errorf("%q has %w", path, &TooLargeError{max(info.Size(), int64(b.Len())), maxSize})
+	if info.Size() > DefaultMaxSize || b.Len() > DefaultMaxSize {
+		return nil, nil, fmt.Errorf("%q has %w", path, &TooLargeError{max(info.Size(), int64(b.Len())), DefaultMaxSize})
 	}
 	return b.Bytes(), info, nil
 }
@@ -196,4 +191,21 @@ func (s *Store) readDir() ([]fs.FileInfo, error) {
 // helperPath returns the name of a file that a change of key needs.
 func (s *Store) helperPath(key, what string) string {
 	return filepath.Join(s.dir, "."+key+"."+what)
+}
+
+// Probe checks that the directory can be written durably, with a temporary file. It changes no value.
+func (s *Store) Probe() (err error) {
+	defer wrapInOpError(&err, "probe", "")
+	unlock, err := s.Lock(context.Background(), "probe")
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	dir, err := s.openDir()
+	if err != nil {
+		return err
+	}
+	defer closeQuietly(dir)
+	tmp := s.helperPath("probe", "tmp")
+	return errors.Join(s.writeSynced(tmp, []byte("probe\n"), nil), s.removeIfExists(tmp), syncDir(dir, s.dir))
 }

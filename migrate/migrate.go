@@ -7,8 +7,6 @@
 //
 // With a checkpoint.State, a program needs only [First] and [Next].
 //
-// The deprecated names exist so that older programs still compile. New code needs none of them.
-//
 // A chain of versions is typed, so the compiler checks every conversion. Versions are named like Kubernetes API versions, such as
 // v1beta1. The chain determines their order, not the names.
 //
@@ -119,4 +117,11 @@ func (v Version[T]) Encode(value T) ([]Document, error) {
 		docs[i] = Document(d)
 	}
 	return docs, err
+}
+
+// Loss describes data that a document loses when it is converted to another version. kubelet.Migrate reports its losses
+// in this form.
+type Loss struct {
+	Path   string `json:"path"`
+	Reason string `json:"reason"`
 }

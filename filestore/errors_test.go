@@ -34,7 +34,7 @@ func (f renameFails) Rename(from, to string) error {
 	return errors.Join(f.OS.Rename(from, to), f.err)
 }
 
-func TestDeprecatedNames(t *testing.T) {
+func TestErrorTypes(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

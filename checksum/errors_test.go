@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestDeprecatedReasons(t *testing.T) {
+func TestReasons(t *testing.T) {
 	loop := map[string]any{}
 	loop["a"] = loop
 	var deep, endless any
