@@ -23,7 +23,6 @@ func jobOf(file string) int {
 
 // A job uses no name of a later one, and a type has all its methods in its own job.
 func TestJobsOfAssess(t *testing.T) {
-	ruleOfTaste(t)
 	fset := token.NewFileSet()
 	var files []*ast.File
 	for _, f := range sources(t) {
