@@ -7,10 +7,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
-// Cache keeps the inputs that the caller gives once for many nodes: standard input, the list of pods and the
+// Cache keeps the inputs that the caller gives once for many nodes: the list of pods and the
 // description of a machine. Each is then read only once. The zero value is an empty cache.
 type Cache struct {
-	stdin   once[[]byte]
 	pods    once[*podList]
 	machine once[Machine]
 
@@ -37,15 +36,8 @@ func (o *once[T]) get(read func() (T, error)) (T, error) {
 // cache returns the cache of the inputs that many nodes share. If the caller has given none, it returns a new, empty one.
 func (opts Options) cache() *Cache { return cmp.Or(opts.Cache, new(Cache)) }
 
-// readOutsideRoot reads a file of this machine, whatever the node's root is. For the path "-" it reads standard input.
+// readOutsideRoot reads one of opts.Pipes or a file of this machine, whatever the node's root is.
 func (opts Options) readOutsideRoot(path string) ([]byte, error) {
-	files := &input.Reader{Stdin: opts.Stdin}
-	if path != input.Stdin {
-		c, err := files.ReadFile(path, nil)
-		return c.Bytes, err
-	}
-	return opts.cache().stdin.get(func() ([]byte, error) {
-		c, err := files.ReadStdin(nil)
-		return c.Bytes, err
-	})
+	c, err := (&input.Reader{Pipes: opts.Pipes}).ReadFile(path, nil)
+	return c.Bytes, err
 }

@@ -2,7 +2,6 @@ package host
 
 import (
 	"cmp"
-	"io"
 	"io/fs"
 	"path"
 	"strings"
@@ -106,8 +105,8 @@ func (opts Options) plainFiles() *input.Reader {
 
 // NewFileReader returns a reader of the files inside root that knows the names of state files and their backups. It
 // reads a state file again if it catches the kubelet between two writes.
-func NewFileReader(root string, stdin io.Reader) *input.Reader {
-	r := &input.Reader{Root: root, Stdin: stdin, BackupMark: rewrite.BackupMark, BackupLog: rewrite.Log}
+func NewFileReader(root string, pipes input.Pipes) *input.Reader {
+	r := &input.Reader{Root: root, Pipes: pipes, BackupMark: rewrite.BackupMark, BackupLog: rewrite.Log}
 	for _, f := range kubelet.Files() {
 		r.Known = append(r.Known, f.Name)
 		if flat := path.Base(f.Name); flat != f.Name { // people often copy all state files into one directory

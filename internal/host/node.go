@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path"
 	"path/filepath"
 	"slices"
@@ -31,8 +30,8 @@ type Options struct {
 	Archive *input.Archive
 	// Bare is set if Root is a copy of the kubelet's directory alone.
 	Bare bool
-	// Stdin is read for the file name "-".
-	Stdin io.Reader
+	// Pipes are the pipes that Config, Machine, Containers and Pods may name.
+	Pipes input.Pipes
 	// Cache is shared by options that differ only in their node. It may be nil.
 	Cache *Cache
 	// AskService returns the status of a systemd unit of the node at root, or nil if the status is unknown. The field
@@ -131,7 +130,7 @@ func (opts Options) StatePath(snap *node.Snapshot, f kubelet.File) string {
 // newReader returns a reader of the node at opts, with its manifest loaded if it was collected. It fails if the root
 // cannot be read.
 func newReader(opts Options) (*reader, error) {
-	r := readerThrough(NewFileReader(opts.Root, opts.Stdin), opts)
+	r := readerThrough(NewFileReader(opts.Root, nil /* pipes */), opts)
 	if opts.Archive != nil {
 		r.files.root.Archive = opts.Archive
 		r.files.root.Limit = maxState // no larger file of an archive is kept in memory, whether it is a state file or not
@@ -156,6 +155,7 @@ func readerThrough(root *input.Reader, opts Options) *reader {
 // The order matters, because most steps use what earlier ones have stored in r.snap. ckpt collect packs the result of each step
 // that is wrapped in recordOrReplay. When its archive is read later, that result is used, and the step does not run.
 func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
+	r.readSlowInput()
 	r.snap.Input.Gates = r.opts.Gates
 	r.snap.Input.Only = r.opts.Only
 	// A simulation of the whole kubelet only warns about unknown configuration fields, as a real kubelet does.
@@ -205,6 +205,25 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.readOutage(ctx)
 	crossChecker{r.snap, r.files, r.opts}.crossCheck()
 	return r.snap, nil
+}
+
+// AwaitInput reads the pipes and the list of pods that opts name, and keeps them for [Read]. It is for a caller that
+// reads files of the node before it calls Read. opts must have a Cache.
+func AwaitInput(opts Options) { readerThrough(opts.plainFiles(), opts).readSlowInput() }
+
+// readSlowInput reads the list of pods, and all pipes that the options name. A node changes while ckpt waits for a command
+// such as kubectl. If some of the node were read before that wait, ckpt would compare old state files with new pods.
+//
+// An error is reported by the step that uses the input, so that it does not hide a wrong setting.
+func (r *reader) readSlowInput() {
+	for _, path := range []string{r.opts.Config, r.opts.Machine, r.opts.Containers} {
+		if r.opts.Pipes[path] != nil {
+			_, _ = r.opts.readOutsideRoot(path) // the pipe keeps the result
+		}
+	}
+	if r.opts.Pods != "" {
+		r.podList, r.podListErr = r.readPodList()
+	}
 }
 
 // chooseReleases sets Snapshot.Input.Releases to the releases that the caller has asked to simulate. It fails if it cannot tell
@@ -291,6 +310,7 @@ type reader struct {
 	// loggedPods are the pods in /var/log/pods, by UID. podList is the content of the file Options.Pods, or nil.
 	loggedPods map[string]node.Pod
 	podList    *podList
+	podListErr error
 	// pageSizesUnsure is set if the machine may have more sizes of hugepages than it shows.
 	pageSizesUnsure bool
 }
@@ -300,10 +320,10 @@ func (r *reader) addNote(format string, args ...any) {
 	r.snap.Notes = append(r.snap.Notes, fmt.Sprintf(format, args...))
 }
 
-// readUserFile reads a file that the user has named in an option, or standard input for "-". It looks inside the node's
+// readUserFile reads a file or pipe that the user has named in an option. It looks inside the node's
 // root first; if the file is not there, it reads it from this machine and adds a note.
 func (r *reader) readUserFile(path string) ([]byte, error) {
-	if path == input.Stdin {
+	if r.opts.Pipes[path] != nil {
 		return r.opts.readOutsideRoot(path)
 	}
 	c, err := r.files.root.ReadFile(path, nil)

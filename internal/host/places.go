@@ -21,6 +21,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/sniff"
 	"github.com/kubeckpt/ckpt/internal/host/unpack"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
 // Place is one node that was found in a path argument. If Err is set, it is instead a part of the path that could not
@@ -30,7 +31,7 @@ type Place struct {
 	// Path is the node's directory. For a node in an archive, it starts with the archive's path. The last element is
 	// used as the node's name if the node's files do not give one.
 	Path string
-	// ArchivePath is the archive that contains the node, "-" for standard input, or "" for a node in a directory.
+	// ArchivePath is the file or pipe with the archive that contains the node, or "" for a node in a directory.
 	ArchivePath string
 	Err         error
 }
@@ -38,25 +39,25 @@ type Place struct {
 // Places are the nodes that the path arguments of a command stand for.
 type Places struct {
 	*search
-	stdin   *bufio.Reader
+	pipes   input.Pipes
 	matches []match // what was found in the arguments, in their order; the archives among them are not read yet
 
-	// These concern archive files, and not an archive on standard input.
+	// These concern archive files, and not an archive in a pipe.
 	size    int64        // the total bytes of those files
 	read    atomic.Int64 // how many of those bytes have been read
 	stopped atomic.Bool  // makes further reads fail; it is set when the context of Only ends
 }
 
-// FindPlaces returns the nodes in paths. Each path is a directory or an archive within opts.Root, or "-" for stdin.
+// FindPlaces returns the nodes in paths. Each path is a directory or an archive within opts.Root, or one of pipes.
 //
 // It returns nil if the paths should be treated as single files instead. That is so if they contain no node and no archive,
 // or if any path is a state file or a directory of state files that belong to no node. In these cases it consumes nothing
-// of stdin.
-func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
-	p := &Places{search: newSearch(opts), stdin: stdin}
+// of the pipes.
+func FindPlaces(opts Options, pipes input.Pipes, paths []string) *Places {
+	p := &Places{search: newSearch(opts), pipes: pipes}
 	for _, arg := range paths {
 		// /var/lib/kubelet stands for the node even if that directory does not exist.
-		namesDir := arg != input.Stdin && (isDir(p.files, arg) || opts.isDefaultKubeletDir(arg))
+		namesDir := pipes[arg] == nil && (isDir(p.files, arg) || opts.isDefaultKubeletDir(arg))
 		var added bool
 		if namesDir {
 			added = p.addDir(arg)
@@ -130,7 +131,7 @@ func WithNodesBelow(opts Options, paths []string) []string {
 	all := slices.Clone(paths)
 	for _, dir := range paths {
 		s := newSearch(opts)
-		if dir == input.Stdin || isDir(s.files, dir+"/pods") { // a kubelet's directory has the pods' volumes, which are not searched
+		if pipename.Is(dir) || isDir(s.files, dir+"/pods") { // a kubelet's directory has the pods' volumes, which are not searched
 			continue
 		}
 		for _, m := range s.searchEntries(dir) {
@@ -210,19 +211,20 @@ func (p *Places) isCheckpoint(file string) bool {
 	return err == nil && (looksLikeStateFile(file) || kubelet.Judge(c.Bytes, kubelet.Options{}).State != kubelet.StateOther)
 }
 
-// peekHead returns the first bytes of a file. For "-" it returns those of standard input, without consuming them. It fails only
+// peekHead returns the first bytes of a file or pipe, without consuming them. It fails only
 // if the file cannot be opened; the caller meets other errors when it reads the whole file.
 func (p *Places) peekHead(file string) ([]byte, error) {
-	in := p.stdin
-	if file != input.Stdin {
-		f, err := p.files.Open(file)
-		if err != nil {
-			return nil, err
-		}
-		defer f.Close()
-		in = bufio.NewReaderSize(f, unpack.HeadSize)
+	if pipe := p.pipes[file]; pipe != nil {
+		head, _ := io.ReadAll(io.LimitReader(pipe, unpack.HeadSize))
+		pipe.Unread(head)
+		return head, nil
 	}
-	head, _ := in.Peek(unpack.HeadSize)
+	f, err := p.files.Open(file)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	head, _ := io.ReadAll(io.LimitReader(f, unpack.HeadSize))
 	return head, nil
 }
 
@@ -304,11 +306,11 @@ func (opts Options) nodeDir() string {
 	return dir
 }
 
-// nodesInArchive yields the nodes in an archive file, or on standard input if file is "-". The bytes that
+// nodesInArchive yields the nodes in an archive, which is a file or a pipe. The bytes that
 // it reads from a file are added to the count that [Places.Progress] reports.
 func (p *Places) nodesInArchive(file string) iter.Seq2[Options, error] {
-	if file == input.Stdin {
-		return NodesInArchive(p.opts, p.stdin)
+	if pipe := p.pipes[file]; pipe != nil {
+		return NodesInArchive(p.opts, bufio.NewReader(pipe))
 	}
 	return func(yield func(Options, error) bool) {
 		info, err := p.files.Stat(file)

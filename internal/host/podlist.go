@@ -2,13 +2,10 @@ package host
 
 import (
 	"bufio"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"os"
 	"regexp"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -77,27 +74,24 @@ func (l *podList) specsOfNode(hostName string, knownUIDs map[string]bool) (specs
 	return specs
 }
 
-// readPodList reads the file Options.Pods into r.podList, and adds the pods' names to Snapshot.Pods. It looks for the
-// file inside the root first, and then on this machine. A file on this machine is read only once for each Cache.
-func (r *reader) readPodList() (err error) {
+// readPodList reads the pipe or file Options.Pods. It looks for a file inside the root first, and then on this machine.
+// A pipe or a file on this machine is read only once for each Cache.
+func (r *reader) readPodList() (*podList, error) {
 	files := *r.files.root
 	files.Tap = nil // a list of pods may have secrets, so ckpt collect must not record the file
-	if r.opts.Pods != input.Stdin && exists(&files, r.opts.Pods) {
-		r.podList, err = r.streamPods(&files)
-	} else {
-		r.podList, err = r.opts.cache().pods.get(func() (*podList, error) { return r.streamPods(new(input.Reader)) })
+	if r.opts.Pipes[r.opts.Pods] == nil && exists(&files, r.opts.Pods) {
+		return r.streamPods(&files)
 	}
-	if err == nil {
-		maps.Copy(r.snap.Pods, r.podList.names)
-	}
-	return err
+	return r.opts.cache().pods.get(func() (*podList, error) { return r.streamPods(new(input.Reader)) })
 }
 
-// streamPods parses the file Options.Pods, or standard input, pod by pod: the list of a large cluster has gigabytes.
+// streamPods parses Options.Pods pod by pod: the list of a large cluster has gigabytes.
 func (r *reader) streamPods(files *input.Reader) (*podList, error) {
 	name := r.opts.Pods
-	src := cmp.Or[io.Reader](r.opts.Stdin, os.Stdin)
-	if name != input.Stdin {
+	var src io.Reader
+	if pipe := r.opts.Pipes[name]; pipe != nil {
+		src = pipe
+	} else {
 		f, err := files.Open(name)
 		if err != nil {
 			return nil, err

@@ -33,8 +33,9 @@ func (r *reader) readPodsAndContainers() error {
 
 // PodNames returns the names in the files opts.Containers and opts.Pods, by UID. It reads no node.
 func PodNames(opts Options) (map[string]node.Pod, error) {
-	r := readerThrough(NewFileReader(opts.Root, opts.Stdin), opts)
+	r := readerThrough(NewFileReader(opts.Root, nil /* pipes */), opts)
 	r.snap.Pods = map[string]node.Pod{}
+	r.readSlowInput()
 	err := r.readUserLists()
 	return r.snap.Pods, err
 }
@@ -50,10 +51,10 @@ func (r *reader) readUserLists() error {
 			return fmt.Errorf("%q: %w", r.opts.Containers, err)
 		}
 	}
-	if r.opts.Pods != "" {
-		return r.readPodList()
+	if r.podList != nil {
+		maps.Copy(r.snap.Pods, r.podList.names)
 	}
-	return nil
+	return r.podListErr
 }
 
 // readAllocatedPodNames adds to Snapshot.Pods the pod names that the kubelet's files of allocated and actuated resources

@@ -18,6 +18,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -226,7 +227,7 @@ func TestTarOfLiveSys(t *testing.T) {
 
 func TestListsFromPowerShell(t *testing.T) {
 	inUTF16 := func(ascii string) string { return "\xff\xfe" + strings.Join(strings.Split(ascii, ""), "\x00") + "\x00" }
-	opts := Options{Pods: "/pods", Containers: "/containers", Machine: "-", Stdin: strings.NewReader("\ufeff" + `{"sockets":2}`)}
+	opts := Options{Pods: "/pods", Containers: "/containers", Machine: "-", Pipes: input.Pipes{"-": input.NewPipe(strings.NewReader("\ufeff" + `{"sockets":2}`))}}
 	opts.Root = plant(t, layer{state[1:]: "{}", "pods": inUTF16(`{"metadata":{"namespace":"prod","name":"db","uid":"u"}}`),
 		"containers": inUTF16(`{"containers":[{"id":"c"}]}`)})
 	snap, err := Read(t.Context(), opts)

@@ -8,6 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
 // stdin is the name of standard input.
@@ -39,7 +40,7 @@ type Search func(blob []byte, o kubelet.Options) []kubelet.Explanation
 // KubeletOptions returns the question as package kubelet takes it for a file of this kind.
 func (q Question) KubeletOptions(kind kubelet.Kind) kubelet.Options {
 	o := q.Options
-	if q.Name != stdin {
+	if !pipename.Is(q.Name) {
 		o.FileName = q.Name
 	}
 	o.Policy = cmp.Or(q.Policies[kind], PolicyAsSpelledBy(q.Policy, kind))

@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/state/statefile"
 	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -57,7 +58,7 @@ func recogniseMistake(v *kubelet.Verdict, name string, blob []byte) {
 		hint := "unpack the file with " + program + " -dc, and check the result"
 		if archiveName().MatchString(name) { // it was named together with a state file
 			hint = "check the archive on its own: ckpt verify " + termtext.ShellPath(name)
-		} else if name != stdin {
+		} else if !pipename.Is(name) {
 			hint = "to unpack it into a new directory, run: " + unpackCommand(program, name)
 		}
 		v.Findings = append(v.Findings, finding.Compressed.Hinting(hint).At("" /* path */, program))

@@ -11,9 +11,9 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/kubelet/undo"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -48,7 +48,7 @@ func newRepair(env Env) *cobra.Command {
 // checkFlags rejects a wrong use of --apply and --reseal, and checks where the repaired copy of path is to be written.
 func (o *repairOptions) checkFlags(cmd *cobra.Command, path string) error {
 	switch {
-	case cmd.Flags().NFlag() == 0 && path != input.Stdin: // a guess at the name of ckpt fix, since repair needs a flag
+	case cmd.Flags().NFlag() == 0 && !pipename.Is(path): // a guess at the name of ckpt fix, since repair needs a flag
 		return &exitError{exitUsage, errors.New("nothing was changed; to repair the file, run: ckpt fix " + termtext.ShellPath(path))}
 	case o.fix.Apply < 1 && cmd.Flags().Changed("apply"):
 		return errors.New("--apply: explanations are counted from 1 on")

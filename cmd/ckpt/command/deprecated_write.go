@@ -17,6 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/judgement"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
 // destination holds the flags that say where the deprecated repair, migrate and adopt write their result, and how they
@@ -67,8 +68,8 @@ func (o *destination) checkDestination(path string) error {
 		return fmt.Errorf("%q is the file itself: give --in-place to replace it", o.out)
 	case o.out != "" && o.inPlace:
 		return errors.New("--output and --in-place exclude each other")
-	case o.inPlace && path == input.Stdin:
-		return errors.New("standard input cannot be replaced: give -o FILE")
+	case o.inPlace && pipename.Is(path):
+		return errors.New("a pipe or standard input cannot be replaced: give -o FILE")
 	case o.out == "" && !o.inPlace && !o.dryRun:
 		return errors.New("nothing says where to write: give -o FILE, --in-place or --dry-run")
 	}

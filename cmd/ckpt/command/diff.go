@@ -12,10 +12,10 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host"
-	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
 // diffOptions are the flags of ckpt diff.
@@ -42,12 +42,13 @@ does not compare the machines or the kubelet's configuration.
 Exit codes: 0 no differences; 1 the files differ; 2 wrong usage; 3 a file cannot
 be read.`,
 		Example: `  ckpt diff cpu_manager_state.bak /var/lib/kubelet/cpu_manager_state
-  ckpt diff yesterday/var/lib/kubelet /var/lib/kubelet`,
+  ckpt diff yesterday/var/lib/kubelet /var/lib/kubelet
+  ckpt diff <(ssh node-1 sudo ckpt collect) <(ssh node-2 sudo ckpt collect)`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
 				return fmt.Errorf("diff takes two files or nodes, but got %d", len(args))
 			}
-			if args[0] == input.Stdin && args[1] == input.Stdin {
+			if pipename.IsStdin(args[0]) && pipename.IsStdin(args[1]) {
 				return errors.New("only one of the two paths can be standard input")
 			}
 			return nil
@@ -254,7 +255,7 @@ func nodeAt(cmd *cobra.Command, root, dir string) (where host.Options, isNode bo
 	if found != nil {
 		return *found, true, nil
 	}
-	reader := host.NewFileReader(root, nil /* stdin */)
+	reader := host.NewFileReader(root, nil /* pipes */)
 	hasStateFile := slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool {
 		_, err := reader.ReadFile(path.Join(dir, f.Name), nil)
 		return err == nil

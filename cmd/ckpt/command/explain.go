@@ -91,8 +91,6 @@ func (o *explainOptions) run(cmd *cobra.Command, paths []string) error {
 	if o.who.Asked() && o.output == "json" {
 		return errors.New("--cpu, --numa and --pod work only with text output; omit them to get all assignments as JSON")
 	}
-	paths, closePipe := pipeAsStdin(cmd, paths)
-	defer closePipe()
 	paths = o.pathsBelowRoot(cmd, paths)
 	if cmd.Flags().Changed("fits") {
 		return o.explainFit(cmd, paths)

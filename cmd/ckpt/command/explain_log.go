@@ -46,17 +46,18 @@ func scanLog(blob []byte) *logscan.Report {
 // readLog reads the log at path to its end, compressed or not, and returns the messages in it that ckpt knows.
 //
 // It returns nil and no error if the input is anything but a pure log, such as a state file, with or without lines of a
-// log around it. The caller then reads the input again in another way. To allow that for standard input, readLog puts
+// log around it. The caller then reads the input again in another way. To allow that for a pipe, readLog puts
 // back the bytes that it has read.
 func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Report, error) {
 	var in io.Reader
-	if path == input.Stdin {
+	pipe := pipesOf(cmd)[path]
+	if pipe != nil {
 		const patience = 3 * time.Second
 		reminder := time.AfterFunc(patience, func() {
-			printNote(cmd, "waiting for the end of standard input; press Ctrl-C for an answer about the log so far")
+			printNote(cmd, "waiting for the end of "+report.DisplayName(path)+"; press Ctrl-C for an answer about the log so far")
 		})
 		defer reminder.Stop()
-		in = untilInterrupt{cmd.InOrStdin()}
+		in = untilInterrupt{pipe}
 	} else {
 		file, err := o.openLog(cmd, path)
 		if file == nil { // if err is nil too, the caller tries path as a state file and reports the failure then
@@ -71,11 +72,11 @@ func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Repo
 	if err != nil {
 		return nil, err
 	}
-	isEmptyPipe := path == input.Stdin && len(head) == 0 // as after a grep that found no line
+	isEmptyPipe := pipe != nil && len(head) == 0 // as after a grep that found no line
 	countsAsLog := isEmptyPipe || isLogWithoutStateFile(path, head)
 	if !countsAsLog {
-		if path == input.Stdin {
-			cmd.SetIn(io.MultiReader(bytes.NewReader(head), cmd.InOrStdin()))
+		if pipe != nil {
+			pipe.Unread(head)
 		}
 		return nil, nil
 	}
@@ -113,7 +114,7 @@ func (o *explainOptions) openLog(cmd *cobra.Command, path string) (input.File, e
 	if !isMissingBelowRoot {
 		return nil, nil
 	}
-	file, err = host.NewFileReader("" /* root */, nil /* stdin */).Open(path)
+	file, err = host.NewFileReader("" /* root */, nil /* pipes */).Open(path)
 	switch {
 	case err == nil:
 		return file, nil
@@ -175,8 +176,8 @@ func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handl
 	if logs == nil {
 		return false, nil
 	}
-	hasLogFromStdin := slices.ContainsFunc(logs, func(f report.File) bool { return f.Name == input.Stdin })
-	if hasLogFromStdin { // Ctrl-C may have ended the input, and must not cancel the answer too
+	hasLogFromPipe := slices.ContainsFunc(logs, func(f report.File) bool { return pipesOf(cmd)[f.Name] != nil })
+	if hasLogFromPipe { // Ctrl-C may have ended the input, and must not cancel the answer too
 		cmd.SetContext(context.WithoutCancel(cmd.Context()))
 	}
 	place, err := o.oneNodeIn(cmd, notLogs)
@@ -185,9 +186,9 @@ func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handl
 		return true, err
 	case place != nil:
 		return true, o.explainLogs(cmd, logs, *place)
-	case hasLogFromStdin: // the caller could not read that log again
+	case hasLogFromPipe: // the caller could not read that log again
 		notANode := notLogs[len(notLogs)-1] // notLogs is not empty: without paths, oneNodeIn returns this machine's node
-		return true, fmt.Errorf("with a log on standard input, %q must be the directory or archive of one node", notANode)
+		return true, fmt.Errorf("with a log from a pipe, %q must be the directory or archive of one node", notANode)
 	}
 	return false, nil
 }

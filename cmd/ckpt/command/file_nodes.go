@@ -141,7 +141,7 @@ func (n *fileNodes) question(flags *fileFlags, r *input.Reader, first string) (q
 		q.PodName = podNames(n.snap)
 		return q, nil
 	}
-	sources := host.Options{Root: o.root, Stdin: n.cmd.InOrStdin(), Containers: o.containers, Pods: o.pods, ShowSecrets: o.showSecrets}
+	sources := host.Options{Root: o.root, Pipes: pipesOf(n.cmd), Containers: o.containers, Pods: o.pods, ShowSecrets: o.showSecrets}
 	sources.Cache = n.cache
 	q.PodName, err = podNamesForFile(n.cmd.Context(), sources, first)
 	if err != nil { // the names do not change the answer

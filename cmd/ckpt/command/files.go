@@ -14,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
 // rootFlag is --root, below which a command reads its paths.
@@ -25,9 +26,9 @@ func (o *rootFlag) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.root, "root", "", "read the node's files below `DIR`, such as /host")
 }
 
-// newReader returns a reader of state files below --root, for which "-" is the command's standard input.
+// newReader returns a reader of state files below --root, and of the command's pipes.
 func (o *rootFlag) newReader(cmd *cobra.Command) *input.Reader {
-	return host.NewFileReader(o.root, cmd.InOrStdin())
+	return host.NewFileReader(o.root, pipesOf(cmd))
 }
 
 // pathsBelowRoot returns the PATH arguments as paths below --root. An argument may already begin with that directory, as the
@@ -40,7 +41,7 @@ func (o *rootFlag) pathsBelowRoot(cmd *cobra.Command, args []string) []string {
 	return collections.MapSlice(args, func(arg string) string {
 		whole, _ := filepath.Abs(arg)
 		rest, err := filepath.Rel(root, whole)
-		if arg == input.Stdin || err != nil || !filepath.IsLocal(rest) {
+		if pipename.Is(arg) || err != nil || !filepath.IsLocal(rest) {
 			return arg
 		}
 		if _, err := o.newReader(cmd).Stat(arg); !input.IsAbsent(err) {
@@ -50,17 +51,9 @@ func (o *rootFlag) pathsBelowRoot(cmd *cobra.Command, args []string) []string {
 	})
 }
 
-// readBytes returns the bytes of one file below --root, or of standard input for "-".
+// readBytes returns the bytes of one file below --root, or of a pipe.
 func (o *rootFlag) readBytes(cmd *cobra.Command, path string) ([]byte, error) {
-	r := o.newReader(cmd)
-	r.Known = nil            // Known lists the files to look for in a directory, but path must be a file
-	if path == input.Stdin { // ReadFile cannot read standard input, but Expand yields it as its only item
-		for item := range r.Expand([]string{path}) {
-			c, err := item.Load(nil)
-			return c.Bytes, err
-		}
-	}
-	c, err := r.ReadFile(path, nil)
+	c, err := o.newReader(cmd).ReadFile(path, nil)
 	return c.Bytes, err
 }
 

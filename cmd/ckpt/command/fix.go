@@ -185,6 +185,7 @@ func (o *fixOptions) makePlan(cmd *cobra.Command, job *repair.Job, where host.Op
 		if len(files) > 0 {
 			onlyFile = files[0]
 		}
+		host.AwaitInput(where)
 		plan, err := repair.Undo(cmd.Context(), o.request(where), onlyFile)
 		return plan, asUndecided(err)
 	}

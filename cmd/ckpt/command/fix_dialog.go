@@ -23,6 +23,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -401,7 +402,7 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 				words = append(words, "--"+f.Name, termtext.ShellWord(one))
 			}
 		case f.NoOptDefVal == "": // it needs a value
-			words = append(words, "--"+f.Name, termtext.ShellWord(value))
+			words = append(words, "--"+f.Name, termtext.ShellInput(value))
 		case value == f.NoOptDefVal: // a boolean that is on
 			words = append(words, "--"+f.Name)
 		default:
@@ -417,7 +418,7 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 // opened instead. The caller must call done when it has finished reading.
 func (o *fixOptions) openKeyboard(cmd *cobra.Command) (keyboard io.Reader, done func()) {
 	// env.terminal is the path of the controlling terminal, or "" if standard output is not a terminal.
-	if usesStdin(cmd, nil /* paths */) && o.env.terminal != "" {
+	if slices.ContainsFunc(inputs(cmd, nil /* paths */), pipename.IsStdin) && o.env.terminal != "" {
 		if terminal, err := os.Open(o.env.terminal); err == nil {
 			return &cancellableReader{ctx: cmd.Context(), r: terminal}, func() { terminal.Close() }
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
 // resolvePaths decides what the PATH arguments stand for, and returns the single files to repair. There are none if a
@@ -93,8 +94,8 @@ func (o *fixOptions) isDirectory(cmd *cobra.Command, name string) bool {
 // checkIsPlainFile returns an error if one of the files to repair is something that ckpt fix cannot replace.
 func (o *fixOptions) checkIsPlainFile(cmd *cobra.Command, name string) error {
 	switch {
-	case name == input.Stdin:
-		return errors.New("standard input cannot be replaced: name a file")
+	case pipename.Is(name):
+		return errors.New(report.DisplayName(name) + " cannot be replaced: name a file")
 	case o.isDirectory(cmd, name):
 		return asUndecided(fmt.Errorf("%q is a directory: give it to ckpt fix as the only PATH", name))
 	case host.IsArchive(name):

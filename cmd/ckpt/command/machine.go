@@ -54,7 +54,7 @@ func (o *machineOptions) run(cmd *cobra.Command, _ []string) error {
 	if err := o.machineFlags.checkConflicts(); err != nil {
 		return err
 	}
-	where := host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir}
+	where := host.Options{Root: o.root, Pipes: pipesOf(cmd), Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir}
 	read, err := host.ReadMachine(where)
 	if err != nil {
 		return asUndecided(err)

@@ -12,12 +12,12 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
-	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/setup"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -82,7 +82,7 @@ func (f podListFlag) Set(path string) error {
 // o.noConfig and o.noFlags, so that suggested commands repeat the empty value.
 func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (opts host.Options, err error) {
 	opts = setup.Reading(host.Options{
-		Root: o.root, Stdin: cmd.InOrStdin(),
+		Root: o.root, Pipes: pipesOf(cmd),
 		Config: o.config, ConfigDir: o.configDir, Settings: settings,
 		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir,
 		Containers: o.containers, Pods: o.pods,
@@ -90,7 +90,7 @@ func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (opts hos
 		Versions:    o.releases, // as they were typed, which may include a patch version
 		ShowSecrets: showsSecrets(cmd),
 	})
-	if o.pods == input.Stdin && isTerminal(opts.Stdin) {
+	if pipename.IsStdin(o.pods) && isTerminal(cmd.InOrStdin()) {
 		command := commandWithSudo(cmd, cmd.Flags().Args()...)
 		return opts, errors.New("--pods - needs a pipe, as in: " + assess.WithPodList(command, nil /* node */, false /* runsOnNode */))
 	}
@@ -116,22 +116,6 @@ func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (opts hos
 	o.noConfig = o.config == "" && cmd.Flags().Changed("config")
 	opts.NoConfig = o.noConfig
 	return opts, o.machineFlags.checkConflicts()
-}
-
-// usesStdinBesidesPods reports whether the command reads standard input for one of paths, or for a flag other than
-// --pods. If so, a list of pods cannot be piped into the same command.
-func usesStdinBesidesPods(cmd *cobra.Command, paths []string) bool {
-	taken := slices.Contains(paths, input.Stdin)
-	for _, name := range []string{"config", "containers", "fits", "machine"} {
-		value, _ := cmd.Flags().GetString(name) // "" for a command without that flag
-		taken = taken || value == input.Stdin
-	}
-	return taken
-}
-
-// usesStdin reports whether standard input is read for one of paths, or for a flag, --pods included.
-func usesStdin(cmd *cobra.Command, paths []string) bool {
-	return usesStdinBesidesPods(cmd, paths) || cmd.Flag("pods").Value.String() == input.Stdin
 }
 
 // readNode reads the snapshot of a node, and fails if it has no kubelet. The error carries its exit code.
@@ -160,7 +144,7 @@ func (o *nodeFlags) sameNodeArgs() string {
 		{"machine", o.description}, {"sysfs", o.sysDir}, {"procfs", o.procDir}, {"only", o.only},
 	} {
 		if f.value != "" || givenEmpty[f.name] {
-			b.WriteString(" --" + f.name + " " + termtext.ShellWord(f.value))
+			b.WriteString(" --" + f.name + " " + termtext.ShellInput(f.value))
 		}
 	}
 	return b.String()

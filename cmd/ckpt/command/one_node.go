@@ -10,14 +10,14 @@ import (
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/host"
-	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // onlyNode returns the options for reading the one node in the directories or archives at paths, which are below root.
 // It returns nil if they have no node. If they have several, the error says how to name one.
 func onlyNode(cmd *cobra.Command, root string, paths ...string) (*host.Options, error) {
-	found := findNodes(cmd, host.Options{Root: root}, paths)
+	found := host.FindPlaces(host.Options{Root: root}, pipesOf(cmd), paths)
 	if found == nil {
 		return nil, nil
 	}
@@ -50,13 +50,13 @@ func (l nodeLocator) add(node host.Place) {
 }
 
 // locate returns a shell word for a path that has only this node, and the command that unpacks it, if one is needed.
-// There is no such path for standard input, or if unpacking would mix the files of nodes that have the same name.
+// There is no such path for a pipe, or if unpacking would mix the files of nodes that have the same name.
 func (l nodeLocator) locate(node host.Place) (word, unpack string) {
 	archive := termtext.ShellPath(path.Join(l.root, node.ArchivePath))
 	switch {
 	case node.ArchivePath == "":
 		return termtext.ShellPath(node.Path), ""
-	case node.ArchivePath == input.Stdin || l.byPath[node.Path] > 1:
+	case pipename.Is(node.ArchivePath) || l.byPath[node.Path] > 1:
 		return "", ""
 	case l.byArchive[node.ArchivePath] == 1:
 		return archive, ""

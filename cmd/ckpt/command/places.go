@@ -1,14 +1,9 @@
 package command
 
 import (
-	"bufio"
 	"iter"
-	"slices"
-
-	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/internal/host"
-	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
 // place is a node to check, or a part of the input that could not be read.
@@ -16,17 +11,6 @@ type place struct {
 	host.Place
 	// several is set if the input has more than one node. It has no meaning if the place is an error.
 	several bool
-}
-
-// findNodes searches the directories and archives at paths for nodes. It returns nil if there are none, or if paths
-// name single state files. For the path "-" it puts a buffer before the command's standard input, so that the bytes it
-// has looked at can be read again.
-func findNodes(cmd *cobra.Command, where host.Options, paths []string) *host.Places {
-	stdin := bufio.NewReader(cmd.InOrStdin())
-	if slices.Contains(paths, input.Stdin) {
-		cmd.SetIn(stdin)
-	}
-	return host.FindPlaces(where, stdin, paths)
 }
 
 // markIfSeveralNodes passes on the places in all, and marks each node with whether the input has several nodes. A place

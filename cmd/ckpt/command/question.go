@@ -15,6 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
 // Descriptions of flags that several commands have.
@@ -95,9 +96,9 @@ func judgeBytes(name string, blob []byte, opts kubelet.Options) kubelet.Verdict 
 	return judgement.Of(blob, judgement.Question{Name: name, Options: opts}).Verdict
 }
 
-// withFileName returns opts with FileName set to path. If path is "-", for standard input, it returns opts unchanged.
+// withFileName returns opts with FileName set to path. If path is a pipe, it returns opts unchanged.
 func withFileName(opts kubelet.Options, path string) kubelet.Options {
-	if path != input.Stdin {
+	if !pipename.Is(path) {
 		opts.FileName = path
 	}
 	return opts

@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -31,8 +33,8 @@ func (r *repeatFlags) checkFlags(cmd *cobra.Command, paths []string) error {
 	switch {
 	case r.every < 0:
 		return errors.New("--every cannot be negative")
-	case r.every > 0 && usesStdin(cmd, paths):
-		return errors.New("--every cannot be used with standard input, which can be read only once")
+	case r.every > 0 && slices.ContainsFunc(inputs(cmd, paths), pipename.Is):
+		return errors.New("--every cannot be used with standard input or a pipe, which can be read only once")
 	}
 	return nil
 }

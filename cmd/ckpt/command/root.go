@@ -67,9 +67,12 @@ not start. ckpt finds the cause and repairs the files.
 			}
 			return cmd.Help()
 		},
-		PersistentPreRunE: maskKubeletFlags,
-		SilenceUsage:      true,
-		SilenceErrors:     true,
+		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
+			openPipes(cmd, args)
+			return maskKubeletFlags(cmd)
+		},
+		SilenceUsage:  true,
+		SilenceErrors: true,
 	}
 	// cobra's own --version uses templates, which make the linker keep every exported method. That would add 1.6 MB to
 	// the binary and 1 ms to each start.
@@ -112,6 +115,7 @@ func runUntil(ctx context.Context, env Env, args []string) int {
 	root.SetArgs(args)
 	noteMasks := watchForMasks(root)
 	cmd, err := root.ExecuteContextC(ctx)
+	closePipes(cmd)
 	defer noteMasks(cmd) // after the error, which may have masked text too
 	if err == nil {
 		return exitGood

@@ -23,7 +23,7 @@ func showsSecrets(cmd *cobra.Command) bool {
 // maskKubeletFlags masks possible secrets in the value of --kubelet-flags before a command runs, unless --show-secrets
 // is given. The commands that ckpt suggests repeat that value, and would otherwise print the secrets. Masking does not
 // change ckpt's answer.
-func maskKubeletFlags(cmd *cobra.Command, _ []string) error {
+func maskKubeletFlags(cmd *cobra.Command) error {
 	flags := cmd.Flag("kubelet-flags")
 	if flags == nil || showsSecrets(cmd) {
 		return nil

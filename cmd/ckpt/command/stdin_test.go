@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // typedText is a terminal at which someone types a text and presses Ctrl-D once.
@@ -69,5 +71,56 @@ func TestZippedLog(t *testing.T) {
 func TestEmptyInputIsNotBlamedOnAPowerCut(t *testing.T) {
 	if _, out := runWithInput("", "verify", "--kind", "cpu", "-"); !strings.Contains(out, "the command that should print it has failed") {
 		t.Errorf("want the pipe as a possible cause:\n%s", out)
+	}
+}
+
+// slowInput calls meanwhile just before its text ends.
+type slowInput struct {
+	text      io.Reader
+	meanwhile func()
+}
+
+func (r slowInput) Read(p []byte) (int, error) {
+	n, err := r.text.Read(p)
+	if err == io.EOF {
+		r.meanwhile()
+	}
+	return n, err
+}
+
+// The node changes while ckpt waits for its input. The answer must be about the node as it is afterwards.
+func TestSlowInputIsReadBeforeTheNode(t *testing.T) {
+	const pods, containers, file = `{"items":[]}`, `{"containers":[]}`, "/var/lib/kubelet/cpu_manager_state"
+	for args, text := range map[string]string{
+		"verify --pods -":                               pods,
+		"verify --pods - " + file:                       pods,
+		"verify --containers -":                         containers,
+		"explain --pods -":                              pods,
+		"explain -":                                     emptyState,
+		"fix --dry-run --pods -":                        pods,
+		"fix --dry-run --pods - " + file:                pods,
+		"fix --undo --dry-run --pods -":                 pods,
+		"collect --pods -":                              pods,
+		"preflight --containers -":                      containers,
+		"adopt --dry-run --kubelet 1.37 --containers -": containers,
+	} {
+		n, root := newFakeNode(t), t.TempDir()
+		n.Files[fakenode.CPUFile] = append(n.Files[fakenode.CPUFile], `"}`...)
+		n.Write(root)
+		answer := func(meanwhile func()) string {
+			var out strings.Builder
+			env := Env{Stdin: slowInput{strings.NewReader(text), meanwhile}, Stdout: &out, Stderr: io.Discard}
+			Run(env, append(strings.Fields(args), "--root", root))
+			if strings.HasPrefix(args, "collect") {
+				_, verified := runWithInput(out.String(), "verify", "-")
+				return verified
+			}
+			return out.String()
+		}
+		before := answer(func() {})
+		during := answer(func() { runCkpt("fix", "--yes", "--root", root) })
+		if after := answer(func() {}); during != after || during == before {
+			t.Errorf("%s, before the change:\n%s\nduring it:\n%s\nafter it:\n%s", args, before, during, after)
+		}
 	}
 }

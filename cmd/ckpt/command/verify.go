@@ -9,10 +9,10 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
-	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
 // verifyOptions are the flags of ckpt verify. Explain and the deprecated preflight use them too.
@@ -74,7 +74,7 @@ Exit codes: 0 good; 1 a problem was found; 2 wrong usage; 3 unknown.`,
 	o.addFlags(cmd)
 	o.repeatFlags.addFlags(cmd)
 	f := cmd.Flags()
-	cmd.Flags().StringArrayVar(&o.set, "set", nil, "check what would happen with `FIELD=VALUE` in the kubelet's configuration; can be repeated")
+	f.StringArrayVar(&o.set, "set", nil, "check what would happen with `FIELD=VALUE` in the kubelet's configuration; can be repeated")
 	f.BoolVar(&o.steps, "steps", false, "show each check that the kubelet makes when it starts, with its error messages")
 	f.BoolVar(&o.strict, "strict", false, "also exit with code 1 if there is a warning")
 	var formats []string
@@ -109,7 +109,7 @@ func (o *verifyOptions) run(cmd *cobra.Command, paths []string) error {
 		return o.verifyNodes(cmd, nil /* found */, format)
 	}
 	paths = o.pathsBelowRoot(cmd, paths)
-	found := findNodes(cmd, where, paths)
+	found := host.FindPlaces(where, pipesOf(cmd), paths)
 	if found == nil || o.hasSingleFileFlags() {
 		return o.verifyFiles(cmd, host.WithNodesBelow(where, paths), format)
 	}
@@ -125,7 +125,7 @@ func (o *verifyOptions) fileOptions(cmd *cobra.Command, q judgement.Question) re
 	show := o.reportOptions()
 	show.Root, show.Pod = o.root, q.PodName
 	// For a file that the user may not read, the answer suggests the same command with sudo.
-	show.Asked.Sudo = assess.RepeatPodList(commandWithSudo(cmd), o.pods, nil /* node */, false /* runsOnNode */)
+	show.Asked.Sudo = o.withPodsOfAnyNode(commandWithSudo(cmd))
 	show.Asked.Flags = o.flagsForSuggestedFix(q.Gates)
 	show.Asked.Release = judgement.FixRelease(q.Releases)
 	return show
@@ -140,8 +140,13 @@ func (o *verifyOptions) flagsForSuggestedFix(gates map[string]bool) string {
 		withoutRoot.gates = collections.AppendUnique(slices.Clip(withoutRoot.gates), name+"="+strconv.FormatBool(on))
 	}
 	flags := withoutRoot.sameNodeArgs()
-	if o.pods == input.Stdin { // --pods - is not repeated, because it would need a pipe before the command
+	if pipename.Is(o.pods) { // the list is not repeated, because it would need kubectl before the command
 		return flags
 	}
-	return assess.RepeatPodList(flags, o.pods, nil /* node */, false /* runsOnNode */)
+	return o.withPodsOfAnyNode(flags)
+}
+
+// withPodsOfAnyNode adds the user's --pods to a suggested command about files, whose node is not known.
+func (o *verifyOptions) withPodsOfAnyNode(command string) string {
+	return assess.RepeatPodList(command, o.pods, nil /* node */, false /* runsOnNode */)
 }

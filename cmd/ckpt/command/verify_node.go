@@ -20,6 +20,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
 // nodeResult is the answer and the exit code for one node, or the error that kept it from being assessed.
@@ -246,8 +247,8 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, options, location host.Op
 	}
 	how := o.assessOptions(options, snap, oneOfSeveral)
 	// how.Question is the command that the answer may suggest running again with a list of pods piped in. That needs the
-	// flag --pods, which deprecated commands lack, and a standard input that nothing else reads.
-	canPipeInPods := cmd.Flag("pods") != nil && !usesStdinBesidesPods(cmd, cmd.Flags().Args())
+	// flag --pods, which deprecated commands lack, and no other input from a pipe.
+	canPipeInPods := cmd.Flag("pods") != nil && !slices.ContainsFunc(inputsBesidesPods(cmd, cmd.Flags().Args()), pipename.Is)
 	if canPipeInPods {
 		if isLiveNode := !how.Copied && !oneOfSeveral; isLiveNode { // only root can read the files of a live node
 			how.Question = "sudo " + o.commandLine

@@ -5,12 +5,12 @@
 //
 // # Guarantees
 //
-//   - Only regular files are read; standard input is the one exception. A directory, named pipe,
+//   - Only regular files are read; Reader.Pipes are the one exception. A directory, named pipe,
 //     socket or device is recognised before it is opened, because opening alone can do harm: a pipe
 //     blocks, and /dev/watchdog starts a countdown. The type is checked again on the open file.
-//   - No read waits for data. A regular file in /proc that would wait, such as /proc/kmsg, is an error.
+//   - No read of a file waits for data. A regular file in /proc that would wait, such as /proc/kmsg, is an error.
 //   - At most Reader.Limit bytes of one file are kept in memory. A file whose size exceeds the limit
-//     is refused at once. If the size is wrong (as in /proc) or unknown (standard input), or if the
+//     is refused at once. If the size is wrong (as in /proc) or unknown (a pipe), or if the
 //     file grows, it is refused at the first byte over the limit.
 //   - With Reader.Root set, nothing outside that directory is opened, even if links point outside or
 //     are replaced during the lookup. Paths resolve as they would after chroot: an absolute link

@@ -25,7 +25,7 @@ const (
 	TooLarge     Reason = "too-large"      // more bytes than Reader.Limit
 	BadPath      Reason = "bad-path"       // empty, too long, or with a NUL byte
 	BadRoot      Reason = "bad-root"       // Reader.Root cannot be opened
-	StdinTwice   Reason = "stdin-twice"    // "-" for the second time
+	StdinTwice   Reason = "stdin-twice"    // the same pipe for the second time
 	NoFiles      Reason = "no-files"       // a directory without a file to read
 	TooManyFiles Reason = "too-many-files" // a directory with more than maxEntries entries
 	IO           Reason = "io"             // any other system error

@@ -28,14 +28,15 @@ type Item struct {
 	base   string     // the file's name in dir
 }
 
-// Load reads the item's file, or standard input, into buf, and grows buf if necessary. If the item could not be looked up,
+// Load reads the item's file or pipe into buf, and grows buf if necessary. If the item could not be looked up,
 // Load returns that error. Otherwise the result and the errors are those of [Reader.ReadFile].
 func (i Item) Load(buf []byte) (Contents, error) {
 	if i.err != nil {
 		return Contents{Bytes: buf[:0]}, i.err
 	}
-	if i.Name == Stdin {
-		return i.reader.ReadStdin(buf)
+	if i.reader.Pipes[i.Name] != nil { // ReadFile would keep the content of every pipe in memory
+		data, err := i.reader.readPipe(i.Name, buf)
+		return Contents{Bytes: data}, err
 	}
 	// Reading through the open directory is faster, but only ReadFile records or replays lookups (Tap) and enforces the quota.
 	canUseOpenDir := i.dir != nil && i.reader.Tap == nil && i.reader.quota == nil
@@ -49,13 +50,13 @@ func (i Item) Load(buf []byte) (Contents, error) {
 
 // Expand yields the files that paths stand for, in the order of paths.
 //
-// The path "-" stands for standard input, and may appear only once. A directory stands for the well-known files
+// Each of Reader.Pipes may appear only once. A directory stands for the well-known files
 // (Reader.Known) in it, in the order of that list. If it has none of them, it stands for its regular files and links to
 // regular files, sorted by name, without hidden files and subdirectories. Backups are left out too, unless the directory has
 // nothing else. Any other path is yielded as it is, even if it cannot be read; Load then reports the error.
 //
 // Files are looked up as the sequence is consumed, and are opened only by Load. Only the listing of one directory is in memory
-// at a time. Iterating again repeats all lookups, but standard input is then at its end.
+// at a time. Iterating again repeats all lookups, but a pipe is then at its end.
 func (r *Reader) Expand(paths []string) iter.Seq[Item] {
 	return func(yield func(Item) bool) {
 		for i, path := range paths {
@@ -72,14 +73,14 @@ func (r *Reader) Expand(paths []string) iter.Seq[Item] {
 	}
 }
 
-// expandPath returns the files that one path stands for. Standard input and a path that is no directory stand for
+// expandPath returns the files that one path stands for. A pipe and a path that is no directory stand for
 // themselves. A directory stands for the well-known files (r.Known) in it. If it has none, it stands for its regular files,
-// without hidden ones and normally without backups. Standard input is an error if it is also among earlierPaths.
+// without hidden ones and normally without backups. A pipe is an error if it is also among earlierPaths.
 func (r *Reader) expandPath(path string, earlierPaths []string) (iter.Seq[Item], error) {
 	itself := singleItem(Item{Name: path, reader: r})
-	if path == Stdin {
-		if slices.Contains(earlierPaths, Stdin) {
-			return nil, &Error{Path: path, Reason: StdinTwice, Message: "is standard input, which is read only once"}
+	if pipe := r.Pipes[path]; pipe != nil {
+		if slices.ContainsFunc(earlierPaths, func(earlier string) bool { return r.Pipes[earlier] == pipe }) {
+			return nil, &Error{Path: path, Reason: StdinTwice, Message: "is a pipe, which is read only once"}
 		}
 		return itself, nil
 	}

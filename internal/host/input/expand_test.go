@@ -82,10 +82,10 @@ func TestExpand(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			expect(t, &Reader{Known: known, Stdin: strings.NewReader("piped")}, tt.paths, tt.want...)
+			expect(t, &Reader{Known: known, Pipes: Pipes{"-": NewPipe(strings.NewReader("piped"))}}, tt.paths, tt.want...)
 		})
 		t.Run(tt.name+" under a root", func(t *testing.T) {
-			expect(t, &Reader{Root: dir, Known: known, Stdin: strings.NewReader("piped")}, tt.paths, tt.want...)
+			expect(t, &Reader{Root: dir, Known: known, Pipes: Pipes{"-": NewPipe(strings.NewReader("piped"))}}, tt.paths, tt.want...)
 		})
 	}
 }
@@ -93,7 +93,7 @@ func TestExpand(t *testing.T) {
 // A file named "-" is not lost.
 func TestFileNamedDash(t *testing.T) {
 	t.Chdir(put(t, "-", "dash"))
-	r := &Reader{Stdin: strings.NewReader("piped")}
+	r := &Reader{Pipes: Pipes{"-": NewPipe(strings.NewReader("piped"))}}
 	expect(t, r, []string{".", "./-"}, "./- = dash", "./- = dash")
 }
 

@@ -1,13 +1,11 @@
 package input
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"math"
-	"os"
 	"slices"
 	"syscall"
 	"time"
@@ -27,9 +25,9 @@ type Reader struct {
 	Root string // paths are looked up inside this directory; "" leaves them as they are
 	// Archive is read in the place of the file system; Root is a directory in it.
 	Archive *Archive
-	Known   []string  // files looked for first in a directory, relative and with slashes
-	Stdin   io.Reader // what "-" reads; nil is os.Stdin
-	Limit   int64     // bytes a file may have; 0 is MaxSize
+	Known   []string // files looked for first in a directory, relative and with slashes
+	Pipes   Pipes    // ReadFile and Expand read these in the place of files, whatever Root is
+	Limit   int64    // bytes a file may have; 0 is MaxSize
 
 	// BackupMark is a part of the name of every backup. Expand returns the backups in a directory only if it contains nothing else.
 	// If BackupMark is empty, no file counts as a backup.
@@ -72,7 +70,13 @@ type Contents struct {
 //
 // The caller can pass Contents.Bytes in again as the buf for the next file. After an error Contents.Bytes is empty, except
 // that a file that is too large yields its first HeadSize bytes.
+//
+// If path is one of r.Pipes, the first call waits for the end of that pipe, and later calls give the same result.
 func (r *Reader) ReadFile(path string, buf []byte) (Contents, error) {
+	if pipe := r.Pipes[path]; pipe != nil {
+		pipe.readOnce.Do(func() { pipe.content, pipe.err = r.readPipe(path, nil) })
+		return Contents{Bytes: append(buf[:0], pipe.content...)}, pipe.err
+	}
 	for reads := 1; ; reads++ {
 		contents, err := r.readFile(path, buf)
 		if err != nil || reads == maxReads || !r.isMidUpdate(path, contents) {
@@ -208,14 +212,6 @@ func statRegular(path string, f file) (status, error) {
 		return st, systemError(path, err)
 	}
 	return st, requireRegular(path, st.mode)
-}
-
-// ReadStdin reads standard input to its end into buf.
-func (r *Reader) ReadStdin(buf []byte) (Contents, error) {
-	const unknownSize = 0
-	stdin := cmp.Or[io.Reader](r.Stdin, os.Stdin)
-	data, err := r.readLimited(Stdin, buf[:0], stdin, unknownSize)
-	return Contents{Bytes: data}, err
 }
 
 // findPlace looks path up without opening it. If r has a Tap, which records or replays lookups for ckpt collect, the Tap

@@ -94,7 +94,7 @@ func TestEndlessStdin(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer zero.Close()
-	r := &Reader{Stdin: zero, Limit: 1 << 20}
+	r := &Reader{Pipes: Pipes{"-": NewPipe(zero)}, Limit: 1 << 20}
 	for item := range r.Expand([]string{"-"}) {
 		c, err := item.Load(nil)
 		wantError(t, err, "-", TooLarge, "the limit is 1 MiB")
@@ -110,7 +110,7 @@ func TestStdinThatIsADirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer dir.Close()
-	for item := range (&Reader{Stdin: dir}).Expand([]string{"-"}) {
+	for item := range (&Reader{Pipes: Pipes{"-": NewPipe(dir)}}).Expand([]string{"-"}) {
 		_, err := item.Load(nil)
 		wantError(t, err, "-", Directory, "is a directory, not a regular file")
 		if !errors.Is(err, syscall.EISDIR) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -50,7 +51,7 @@ func (c ckptCommand) line(withSudo bool) string {
 	if isRemote && hasPodList(c.Node) {
 		given = "-" // the user's file is not on the node
 	}
-	if given == "-" && c.mayLackAPIServer() {
+	if pipename.Is(given) && c.mayLackAPIServer() {
 		given = ""
 	}
 	if c.freshPodList {
@@ -126,13 +127,13 @@ func hasShell(n *node.Snapshot) bool {
 }
 
 // RepeatPodList adds to a ckpt command the same list of pods that the current run got. given is the value of --pods in
-// the current run: a file, "-" for standard input, or "" for none. Standard input can be read only once, so for "-" a
-// kubectl pipe supplies the list again; n and runsOnNode are then as for [WithPodList].
+// the current run: a file, a pipe, or "" for none. A pipe can be read only once, so in its place
+// kubectl supplies the list again; n and runsOnNode are then as for [WithPodList].
 func RepeatPodList(command, given string, n *node.Snapshot, runsOnNode bool) string {
-	switch given {
-	case "":
+	switch {
+	case given == "":
 		return command
-	case "-":
+	case pipename.Is(given):
 		return WithPodList(command, n, runsOnNode)
 	}
 	return command + " --pods " + termtext.ShellWord(given)

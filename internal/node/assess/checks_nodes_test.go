@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
@@ -126,5 +127,5 @@ func listingRunningInit() host.Options {
 			"containers": [{"name": "main", "resources": {"requests": {"nvidia.com/gpu": "1"}, "limits": {"nvidia.com/gpu": "1"}}}]},
 		"status": {"phase": "Pending", "initContainerStatuses": [{"name": "worker", "state": {"running": {}}}],
 			"containerStatuses": [{"name": "main", "state": {"waiting": {}}}]}}]}`
-	return host.Options{Pods: "-", Stdin: strings.NewReader(list)}
+	return host.Options{Pods: "-", Pipes: input.Pipes{"-": input.NewPipe(strings.NewReader(list))}}
 }

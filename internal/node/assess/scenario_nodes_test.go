@@ -8,6 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
@@ -42,7 +43,7 @@ func (c adviceCase) snapshot(t *testing.T) *node.Snapshot {
 	}
 	opts := host.Options{Root: t.TempDir(), Settings: c.Settings, Releases: c.releases}
 	if c.owner != "" {
-		opts.Pods, opts.Stdin = "-", bytes.NewReader(pods)
+		opts.Pods, opts.Pipes = "-", input.Pipes{"-": input.NewPipe(bytes.NewReader(pods))}
 	}
 	n.Write(opts.Root)
 	snap, err := host.Read(t.Context(), opts)

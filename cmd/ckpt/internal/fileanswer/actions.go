@@ -7,6 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -53,7 +54,7 @@ func (b *builder) fixAction(purpose, release string) assess.Action {
 
 // canBeFixedHere reports whether to advise ckpt fix FILE. A file that a kubelet uses is repaired together with its node.
 func (b *builder) canBeFixedHere() bool {
-	return b.Fix.Steps != nil && b.Name != "-" && !b.OnNode && !b.isInKubeletDir()
+	return b.Fix.Steps != nil && !pipename.Is(b.Name) && !b.OnNode && !b.isInKubeletDir()
 }
 
 func (b *builder) fixHere() assess.Action {
@@ -93,7 +94,7 @@ func (b *builder) adviseRepair(release string) {
 
 // stepToKeepEdit advises ckpt fix --reseal, or returns "". For a file on its node, the node's answer has that advice.
 func (b *builder) stepToKeepEdit() string {
-	if !b.HasEditToKeep() || b.Name == "-" || b.OnNode {
+	if !b.HasEditToKeep() || pipename.Is(b.Name) || b.OnNode {
 		return ""
 	}
 	if b.NeedsRename {

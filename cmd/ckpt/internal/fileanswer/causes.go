@@ -8,6 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -70,7 +71,7 @@ func (b *builder) addCauseOfMismatch() {
 	const noSingleEdit = wasChanged + ", and ckpt could not find out what was changed"
 	if len(b.Explanations) == 0 { // no diagnosis has run
 		b.addCause(wasChanged)
-		if b.Name != "-" {
+		if !pipename.Is(b.Name) {
 			b.addNote("to search for the change, run: ckpt explain" + b.RootFlag + " " + termtext.ShellPath(b.Name))
 		}
 		return

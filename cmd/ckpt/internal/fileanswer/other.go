@@ -7,6 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -138,8 +139,8 @@ func (b *builder) describeForeign() {
 		b.answer.Next = b.finding(finding.Compressed).Hint
 	case b.finding(finding.KubeletConfig) != nil:
 		b.say("is a kubelet configuration, not a state file")
-		b.answer.Next = "to check this node with that configuration, run: sudo ckpt verify" + b.RootFlag + " --config " + termtext.ShellWord(b.Name)
-	case b.Name == "-" && b.Verdict.Damage != nil && b.Verdict.Damage.Reason == kubelet.DamageEmpty:
+		b.answer.Next = "to check this node with that configuration, run: sudo ckpt verify" + b.RootFlag + " --config " + termtext.ShellInput(b.Name)
+	case pipename.Is(b.Name) && b.Verdict.Damage != nil && b.Verdict.Damage.Reason == kubelet.DamageEmpty:
 		b.say("is empty")
 		b.answer.Next = "check the command before the pipe; if the state file itself is empty, run on its node: sudo ckpt verify"
 	case b.Verdict.Damage != nil && fault != nil:

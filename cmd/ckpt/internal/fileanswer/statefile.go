@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -83,7 +84,7 @@ func (b *builder) describeDamaged() {
 	}
 	condition, cause := damageInWords(b.Verdict.Damage, whyUndecodable(b.File))
 	b.say(condition + b.consequence())
-	if d := b.Verdict.Damage; b.Name == "-" && d != nil && d.Reason == kubelet.DamageEmpty {
+	if d := b.Verdict.Damage; pipename.Is(b.Name) && d != nil && d.Reason == kubelet.DamageEmpty {
 		cause = "either the file is empty, or the command that should print it has failed"
 	}
 	if !b.addDiagnosis() {
@@ -382,8 +383,8 @@ func (b *builder) listsContainerIDs() bool { return b.finding(finding.NeedsConta
 // stepToCheckContainers returns the next step for a file that names containers by their IDs. A newer kubelet can convert
 // such a file only if it finds all of those containers.
 func (b *builder) stepToCheckContainers() string {
-	// The command below does not work for standard input, and has no --root. In those cases the general hint is used.
-	isPlainPath := b.Name != "-" && b.RootFlag == ""
+	// The command below does not work for a pipe, and has no --root. In those cases the general hint is used.
+	isPlainPath := !pipename.Is(b.Name) && b.RootFlag == ""
 	if !isPlainPath {
 		return b.finding(finding.NeedsContainers).Hint
 	}
