@@ -2,13 +2,17 @@ package checkpoint_test
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/spf13/afero"
+
 	"github.com/kubeckpt/ckpt/checkpoint"
+	"github.com/kubeckpt/ckpt/checkpoint/checkpointtest"
 	"github.com/kubeckpt/ckpt/filestore"
 )
 
@@ -61,4 +65,39 @@ func TestDeletingTheBackupsLeavesOnlyTheCheckpointsInUse(t *testing.T) {
 		check(store.Delete(key))
 	}
 	wantListed("kept")
+}
+
+// An Update that drops a field copies the file first. No I/O error may lose that copy, or an earlier one.
+func TestFaultLosesNoCopy(t *testing.T) {
+	type wide struct{ Kept, Dropped string }
+	type narrow struct{ Kept string }
+	write := func(disk afero.Fs, text string) error {
+		s, err := openOn(disk, checkpoint.Options[wide]{})
+		if err != nil {
+			return err
+		}
+		return s.Update(t.Context(), func(w *wide) error { w.Dropped = text; return nil })
+	}
+	drop := func(disk afero.Fs) error {
+		s, err := openOn(disk, checkpoint.Options[narrow]{})
+		if err != nil {
+			return err
+		}
+		return s.Update(t.Context(), func(n *narrow) error { n.Kept += "x"; return nil })
+	}
+	setUp := func(disk afero.Fs) error { return errors.Join(write(disk, "first"), drop(disk), write(disk, "second")) }
+	_, err := checkpointtest.Faults(setUp, drop, func(disk afero.Fs, _ error) error {
+		has := func(name, text string) bool {
+			found, _ := afero.FileContainsBytes(disk, filepath.Join(dir, name), []byte(text))
+			return found
+		}
+		if !has("claims.old-00000001", "first") {
+			return errors.New("the first copy is lost")
+		}
+		if !has("claims", "second") && !has("claims.old-00000002", "second") {
+			return errors.New("the field was dropped without a copy")
+		}
+		return nil
+	})
+	must(t, err)
 }

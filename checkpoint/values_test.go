@@ -177,4 +177,8 @@ func TestValuesThatAreRefused(t *testing.T) {
 	for _, v := range []any{int64(1766645012345678901), int64(1766645012345678800), "\xff", math.NaN(), []byte("a"), Pod{"p"}, func() {}} {
 		refused(t, []any{v}, "[0]")
 	}
+	// The nearest float64 is printed with the same digits, but is smaller by 24.
+	if large := int64(1152921504606847000); large <= math.MaxInt {
+		refused(t, []any{int(large)}, "[0]")
+	}
 }

@@ -14,7 +14,7 @@ import (
 // Write sets the value of key, even if the old value cannot be read. It waits up to one minute for other changes of the key to
 // finish.
 func (s *Store) Write(key string, data []byte) (err error) {
-	defer wrapInOpError(&err, "write", key)
+	defer func() { err = wrapInOpError(err, "write", key) }()
 	unlock, err := s.lockKey(context.Background(), key)
 	if err != nil {
 		return err
@@ -33,41 +33,16 @@ func (s *Store) Delete(key string) error { return s.DeleteContext(context.Backgr
 
 // DeleteContext is like [Store.Delete], but stops waiting for other changes when ctx ends.
 func (s *Store) DeleteContext(ctx context.Context, key string) (err error) {
-	defer wrapInOpError(&err, "delete", key)
+	defer func() { err = wrapInOpError(err, "delete", key) }()
 	unlock, err := s.lockKey(ctx, key)
 	if cannotCreate(err) && s.isMissing(s.helperPath(key, "lck")) {
-		return s.deleteWithoutLockFile(ctx, key)
+		return s.deleteWithoutLockFile(ctx, key, err)
 	}
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	return s.removeIfRegular(key)
-}
-
-// deleteWithoutLockFile is Delete for a directory in which no lock file can be created.
-func (s *Store) deleteWithoutLockFile(ctx context.Context, key string) error {
-	ctx, cancel := withPatience(ctx)
-	defer cancel()
-	unlockDir, err := s.lockDirectory(ctx)
-	if err != nil {
-		return err
-	}
-	defer unlockDir()
-	return s.removeWithoutLockFile(key)
-}
-
-// removeWithoutLockFile removes a key that was not locked a moment ago. A concurrent Update may take the lock now, read the value
-// and write it back. The check after the removal detects that: such an Update either still has its lock file, or has already written
-// the key.
-func (s *Store) removeWithoutLockFile(key string) error {
-	if err := s.removeIfRegular(key); err != nil {
-		return err
-	}
-	if !s.isMissing(s.helperPath(key, "lck")) || !s.isMissing(s.Path(key)) { // in this order
-		return &UncertainError{s.Path(key), fmt.Errorf("another call changed %q at the same time", s.Path(key))}
-	}
-	return nil
+	return s.removeIfRegular(key, s.removeLocked)
 }
 
 // Update calls change with the current value of key, and stores the result. A nil value means that the key does not exist: change
@@ -76,58 +51,38 @@ func (s *Store) removeWithoutLockFile(key string) error {
 //
 // change may use other keys, but must not change this one. Such a call would block until its context ends, or for one minute if the
 // context has no deadline.
-func (s *Store) Update(ctx context.Context, key string, change func(old []byte) ([]byte, error)) (err error) {
-	var refused error
-	defer func() {
-		if refused == nil {
-			wrapInOpError(&err, "update", key)
-		}
-	}()
+func (s *Store) Update(ctx context.Context, key string, change func(old []byte) ([]byte, error)) error {
 	unlock, err := s.lockKey(ctx, key)
-	var noLockFile error
 	if isDiskFull(err) && s.canLockValue(key) {
-		noLockFile = err
-		unlock, err = s.lockValue(ctx, key)
+		return s.updateWithoutLockFile(ctx, key, change, err)
 	}
 	if err != nil {
-		return err
+		return wrapInOpError(err, "update", key)
 	}
 	defer unlock()
+
 	old, like, err := s.read(s.Path(key))
 	if err == ErrKeyNotFound {
-		like, err = s.attributesOfOriginal(key), nil
+		like = s.attributesOfOriginal(key)
+	} else if err != nil {
+		return wrapInOpError(err, "update", key)
 	}
-	if err != nil {
-		return err
-	}
-	data, refused := change(old)
-	if refused == ErrUnchanged {
-		refused = nil
-		if noLockFile != nil {
-			return s.keepWithoutLockFile(key, old, noLockFile)
-		}
-		return s.keep(key)
-	}
-	if _, ok := refused.(removalRequest); ok {
-		refused = nil
-		if noLockFile != nil {
-			return s.removeIfUnchanged(ctx, key, old, noLockFile)
-		}
-		return s.durably(key, s.remove)
-	}
-	if refused != nil {
-		return refused
-	}
-	if noLockFile != nil {
-		return noLockFile
-	}
-	if data == nil {
+
+	data, err := change(old)
+	switch {
+	case err == nil && data != nil:
+		err = s.replace(key, data, like)
+	case err == nil, isRemovalRequest(err):
 		if backupSuffix.MatchString(key) {
 			s.removeStaleBackupLocks()
 		}
-		return s.durably(key, s.remove)
+		err = s.durably(key, s.removeLocked)
+	case err == ErrUnchanged:
+		err = s.keep(key)
+	default:
+		return err // the caller's own error is not wrapped
 	}
-	return s.replace(key, data, like)
+	return wrapInOpError(err, "update", key)
 }
 
 // lockKey takes the locks that a change of key needs.
@@ -208,11 +163,11 @@ func (s *Store) replace(key string, data []byte, like fs.FileInfo) error {
 	return s.durably(key, func(path, tmp string) error { return s.replaceFile(path, tmp, data, like) })
 }
 
-func (s *Store) removeIfRegular(key string) error {
+func (s *Store) removeIfRegular(key string, remove func(path, tmp string) error) error {
 	if _, err := s.statRegular(s.Path(key)); err != nil && !isUnreachable(err) {
 		return err
 	}
-	return s.durably(key, s.remove)
+	return s.durably(key, remove)
 }
 
 // durably changes the file of key, and syncs the directory.
@@ -294,19 +249,25 @@ func (s *Store) modeLike(like fs.FileInfo) fs.FileMode {
 	return cmp.Or(s.Mode.Perm(), newMode)
 }
 
-// remove removes a file that may be gone already.
-func (s *Store) remove(path, tmp string) error {
-	err := s.fs.Remove(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return s.failed(path, path, err)
+// removeLocked removes the file of a locked key, and the temporary file that a crashed write may have left.
+func (s *Store) removeLocked(path, tmp string) error {
+	if s.exists(tmp) {
+		_ = s.fs.Remove(tmp) // a leftover must not prevent the deletion
 	}
-	if err := s.checkGone(path); err != nil {
+	existed, err := s.remove(path)
+	if err != nil || existed {
 		return err
 	}
-	if err == nil {
-		return nil
-	}
 	return s.touchDir(path, tmp)
+}
+
+// remove removes a file that may be gone already.
+func (s *Store) remove(path string) (existed bool, err error) {
+	err = s.fs.Remove(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, s.failed(path, path, err)
+	}
+	return err == nil, s.checkGone(path)
 }
 
 // touchDir creates and removes tmp, so that the next fsync of the directory has something to write. It is for calls that find path

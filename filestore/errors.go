@@ -33,12 +33,14 @@ type OpError struct {
 func (e *OpError) Error() string { return e.Err.Error() }
 func (e *OpError) Unwrap() error { return e.Err }
 
-func wrapInOpError(err *error, op, key string) {
-	switch (*err).(type) {
+// wrapInOpError returns err in an OpError, unless err is nil or one of the errors that OpError does not wrap.
+func wrapInOpError(err error, op, key string) error {
+	switch err.(type) {
 	case *fs.PathError:
 	case *NotRegularError, interface{ Unwrap() error }, interface{ Unwrap() []error }:
-		*err = &OpError{op, key, *err}
+		return &OpError{op, key, err}
 	}
+	return err
 }
 
 // InvalidKeyError is returned for a key that breaks the rule of [ValidateKey].

@@ -4,17 +4,50 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"runtime"
 )
 
-// This file has what Update can still do on a disk that has no room for a lock file. Where that is
+// This file has what Update and Delete can still do on a disk that has no room for a lock file. Where that is
 // not enough, the functions return noLockFile, the error that says why there is no lock file.
 
 // A removalRequest is an error with which the function of an Update asks to remove the value.
 // Unlike a nil value, it is also granted without a lock file, when other processes cannot be kept
 // out completely. It is not part of the API: only checkpoint.State.Delete uses it.
 type removalRequest interface{ RequestsRemoval() }
+
+func isRemovalRequest(err error) bool {
+	_, ok := err.(removalRequest)
+	return ok
+}
+
+// updateWithoutLockFile is Update on a full disk. It can keep the value or grant a removalRequest, but cannot write.
+func (s *Store) updateWithoutLockFile(ctx context.Context, key string, change func(old []byte) ([]byte, error), noLockFile error) error {
+	unlock, err := s.lockValue(ctx, key)
+	if err != nil {
+		return wrapInOpError(err, "update", key)
+	}
+	defer unlock()
+
+	old, _, err := s.read(s.Path(key))
+	if err != nil && err != ErrKeyNotFound {
+		return wrapInOpError(err, "update", key)
+	}
+
+	_, err = change(old)
+	switch {
+	case err == nil:
+		err = noLockFile
+	case isRemovalRequest(err):
+		err = s.removeIfUnchanged(ctx, key, old, noLockFile)
+	case err == ErrUnchanged:
+		err = s.keepWithoutLockFile(key, old, noLockFile)
+	default:
+		return err // the caller's own error is not wrapped
+	}
+	return wrapInOpError(err, "update", key)
+}
 
 // canLockValue reports whether key has no lock file, and either a regular file or none. On Windows,
 // a locked file cannot be read.
@@ -91,10 +124,43 @@ func (s *Store) removeIfUnchanged(ctx context.Context, key string, old []byte, n
 	if now != nil && !bytes.Equal(now, old) {
 		return noLockFile
 	}
-	return s.removeWithoutLockFile(key)
+	return s.removeWithoutLockFile(key, noLockFile)
 }
 
 // syncDirOf syncs the directory without changing it.
 func (s *Store) syncDirOf(key string) error {
 	return s.durably(key, func(string, string) error { return nil })
+}
+
+// deleteWithoutLockFile is Delete for a directory in which no lock file can be created.
+func (s *Store) deleteWithoutLockFile(ctx context.Context, key string, noLockFile error) error {
+	ctx, cancel := withPatience(ctx)
+	defer cancel()
+	unlockDir, err := s.lockDirectory(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlockDir()
+	return s.removeWithoutLockFile(key, noLockFile)
+}
+
+// removeWithoutLockFile removes a key that was not locked a moment ago. A concurrent Update may take the lock now, read the value
+// and write it back. The check after the removal detects that: such an Update either still has its lock file, or has already written
+// the key.
+func (s *Store) removeWithoutLockFile(key string, noLockFile error) error {
+	// The temporary file may belong to a concurrent writer, so it is neither removed nor used for touchDir.
+	err := s.removeIfRegular(key, func(path, _ string) error {
+		existed, err := s.remove(path)
+		if err == nil && !existed && s.syncFailed.Load() {
+			return &NotDurableError{path, noLockFile}
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if !s.isMissing(s.helperPath(key, "lck")) || !s.isMissing(s.Path(key)) { // in this order
+		return &UncertainError{s.Path(key), fmt.Errorf("another call changed %q at the same time", s.Path(key))}
+	}
+	return nil
 }

@@ -123,3 +123,14 @@ func TestRemovalWithoutALockFileKeepsTheValueAfterAFault(t *testing.T) {
 		wantNoValue(t, s, "k")
 	}
 }
+
+// Delete finds no inode for its lock file. Then inodes become free, and another process starts to write the key.
+func TestDeleteWithoutALockFileLeavesAWriterAlone(t *testing.T) {
+	s, err := filestore.Open(&flakyOS{call: "open .k.lck", err: syscall.ENOSPC, times: -1}, t.TempDir())
+	must(t, err)
+	tmp := filepath.Join(s.Dir(), ".k.tmp")
+	must(t, os.WriteFile(tmp, []byte("new"), 0o600))
+	must(t, s.Delete("k"))
+	must(t, os.Rename(tmp, s.Path("k")))
+	wantValue(t, s, "k", "new")
+}

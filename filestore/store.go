@@ -98,7 +98,10 @@ func Open[F File](fsys FS[F], dir string) (*Store, error) {
 	} else if os.SameFile(info, info) { // true only for a file of the operating system
 		err = fmt.Errorf("file system %T hides the descriptors of its files, which are needed for locking; use filestore.OS and the full path", fsys)
 	}
-	return s, err
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
 }
 
 // Dir returns the directory of the store.
@@ -113,8 +116,7 @@ func (s *Store) Read(key string) ([]byte, error) {
 		return nil, err
 	}
 	data, _, err := s.read(s.Path(key))
-	wrapInOpError(&err, "read", key)
-	return data, err
+	return data, wrapInOpError(err, "read", key)
 }
 
 // statRegular returns the attributes of a file, or ErrKeyNotFound. It refuses what is not a
@@ -195,7 +197,7 @@ func (s *Store) helperPath(key, what string) string {
 
 // Probe checks that the directory can be written durably, with a temporary file. It changes no value.
 func (s *Store) Probe() (err error) {
-	defer wrapInOpError(&err, "probe", "")
+	defer func() { err = wrapInOpError(err, "probe", "") }()
 	unlock, err := s.Lock(context.Background(), "probe")
 	if err != nil {
 		return err

@@ -98,8 +98,8 @@ func TestOpenRefuses(t *testing.T) {
 		"no descriptors":   {afero.NewBasePathFs(afero.NewOsFs(), t.TempDir()), "/", "full path"},
 		"not to be locked": {byValue{Fs: afero.NewOsFs()}, t.TempDir(), "use a pointer"},
 	} {
-		if _, err := filestore.Open(test.fsys, test.dir); err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s: %v, want %q", name, err, test.want)
+		if s, err := filestore.Open(test.fsys, test.dir); s != nil || err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%s: got %v, %v; want no store, and %q", name, s, err, test.want)
 		}
 	}
 }
@@ -199,4 +199,13 @@ func TestLockFileRemovedWhileHeld(t *testing.T) {
 		t.Errorf("the other's lock file is gone: %v", err)
 	}
 	again()
+}
+
+func TestLargestValueIsRead(t *testing.T) {
+	s := open(t, t.TempDir())
+	must(t, s.Write("k", nil))
+	must(t, os.Truncate(s.Path("k"), filestore.DefaultMaxSize))
+	if data, err := s.Read("k"); err != nil || len(data) != filestore.DefaultMaxSize {
+		t.Errorf("Read returned %d bytes and the error %v", len(data), err)
+	}
 }

@@ -271,3 +271,20 @@ func TestBackupWithoutItsOriginal(t *testing.T) {
 		t.Errorf("got %v and the error %v, want the mode of a new file", info, err)
 	}
 }
+
+func TestDeletionRemovesWhatACrashLeft(t *testing.T) {
+	s := open(t, t.TempDir())
+	for name, remove := range map[string]func() error{
+		"Delete":  func() error { return s.Delete("k") },
+		"Update":  func() error { return s.Update(t.Context(), "k", func([]byte) ([]byte, error) { return nil, nil }) },
+		"a State": func() error { return requestRemoval(t.Context(), s, func() {}) },
+	} {
+		for _, file := range []string{"k", ".k.lck", ".k.nxt", ".k.tmp"} {
+			must(t, os.WriteFile(filepath.Join(s.Dir(), file), nil, 0o600))
+		}
+		must(t, remove())
+		if left, err := os.ReadDir(s.Dir()); err != nil || len(left) > 0 {
+			t.Errorf("%s left %v behind: %v", name, left, err)
+		}
+	}
+}
