@@ -34,7 +34,7 @@ func TestSyntaxErrorIsNotBlamedOnStaticPodPath(t *testing.T) {
 	n, root := pinnedControlPlane(t), t.TempDir()
 	n.Write(root)
 	setContent(t, root+"/var/lib/kubelet/config.yaml", "staticPodPath: /"+manifestDir+"\n maxPods: 50\n")
-	says(t, "verify --root "+root, exitBad, "config.yaml cannot be read")
+	says(t, "verify --root "+root, exitBad, "config.yaml is not valid YAML")
 	saysNot(t, "verify --root "+root, "staticPodPath")
 }
 

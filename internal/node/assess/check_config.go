@@ -2,6 +2,7 @@ package assess
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -16,6 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
+	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
 )
 
 // configCheck is for a configuration that the kubelet refuses, or that does not fit the machine.
@@ -65,7 +67,7 @@ func (co corrector) faultOf(p problem.Problem) configFault {
 	case p.Cause == problem.BadValue:
 		return fault(p.Field+" is not valid", p.Text, co.quotingCorrections(p)...)
 	case p.Field == "" && p.File != "":
-		return fault(p.File+" cannot be read", p.Text)
+		return co.fileFault(p)
 	case p.Field == "":
 		return fault("the configuration is not valid", p.Text)
 	case p.Field == "failCgroupV1":
@@ -75,6 +77,19 @@ func (co corrector) faultOf(p problem.Problem) configFault {
 		return f
 	}
 	return co.fieldFault(p)
+}
+
+// fileFault returns the wording for a configuration file that the kubelet cannot read or decode.
+func (co corrector) fileFault(p problem.Problem) configFault {
+	for _, file := range co.Node.Source.Files() {
+		if file.Name != p.File || file.Err != "" {
+			continue
+		}
+		if _, err := yamldoc.ToJSON(file.Bytes); err != nil && !errors.Is(err, yamldoc.ErrTooLarge) {
+			return fault(p.File+" is not valid YAML", cmp.Or(yamldoc.PasteFault(file.Bytes), p.Text))
+		}
+	}
+	return fault(p.File+" cannot be read", p.Text)
 }
 
 // fieldFault returns the wording and the corrections for a problem with the value of one configuration field, p.Field.
