@@ -24,10 +24,17 @@ type Who struct {
 func (q Who) Asked() bool { return q.CPU >= 0 || q.NUMA >= 0 || q.Pod != "" }
 
 // namesPod reports whether q asks about the pod with this UID and name. name has the form NAMESPACE/NAME, and q.Pod is
-// a UID, a NAME or a NAMESPACE/NAME.
+// a UID, a NAME, a NAMESPACE/NAME or kubectl's pod/NAME.
 func (q Who) namesPod(uid, name string) bool {
-	matchesName := name == q.Pod || strings.HasSuffix(name, "/"+q.Pod) // with or without the namespace
-	return uid == q.Pod || matchesName
+	return uid == q.Pod || name == q.Pod || strings.HasSuffix(name, "/"+q.podWithoutKind())
+}
+
+// podWithoutKind returns q.Pod without the prefix that kubectl puts before the name of a pod.
+func (q Who) podWithoutKind() string {
+	if kind, name, _ := strings.Cut(q.Pod, "/"); name != "" && (kind == "pod" || kind == "pods") {
+		return name
+	}
+	return q.Pod
 }
 
 // WriteWho answers the question q from h: which pod has a CPU, or what a NUMA node or a pod has. It adds warnings about
@@ -215,7 +222,7 @@ func (h Holdings) writePod(p *page.Page, q Who) {
 func (h Holdings) notesOnPod(q Who, holders []*Holder) (notes []string) {
 	if h.observed == nil { // only state files were read, not the whole node
 		if len(holders) == 0 {
-			return []string{"No pod " + q.Pod + " was found. Most state files name pods only by UID." + h.suggestPods(q.Pod)}
+			return []string{"No pod " + q.Pod + " was found. Most state files name pods only by UID." + h.suggestPods(q.podWithoutKind())}
 		}
 		return nil
 	}
@@ -229,7 +236,7 @@ func (h Holdings) notesOnPod(q Who, holders []*Holder) (notes []string) {
 		}
 	}
 	if len(uids) == 0 {
-		return []string{"No pod " + q.Pod + " was found in the state files or the pod logs." + h.suggestPods(q.Pod)}
+		return []string{"No pod " + q.Pod + " was found in the state files or the pod logs." + h.suggestPods(q.podWithoutKind())}
 	}
 	for _, uid := range sorted.Keys(uids) {
 		notes = append(notes, h.observed.WhyShared(uid)...)
@@ -259,6 +266,16 @@ func (h Holdings) suggestPods(part string) string {
 	if len(names) == 0 {
 		return ""
 	}
+	// A short part may occur by chance in the hash of another pod's name, so names that start with it come first.
+	var first, rest []string
+	for _, name := range names {
+		if strings.Contains("/"+name, "/"+part) {
+			first = append(first, name)
+		} else {
+			rest = append(rest, name)
+		}
+	}
+	names = append(first, rest...)
 	if len(names) > most {
 		return fmt.Sprintf(" %d pods have a similar name, such as %s.", len(names), page.And(names[:most]...))
 	}
