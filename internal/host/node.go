@@ -232,7 +232,7 @@ func (r *reader) readSlowInput() {
 // There is one exception: the caller has used only those keywords, and the node's kubelet is too old or too new for ckpt.
 // The list then stays empty, and checkRelease later reports the unsupported kubelet as a gap in the snapshot.
 func (r *reader) chooseReleases() (err error) {
-	r.snap.Input.Releases, err = resolveReleases(r.opts.Releases, r.snap.Kubelet.Minor())
+	r.snap.Input.Releases, r.snap.SkippedRelease, err = resolveReleases(r.opts.Releases, r.snap.Kubelet.Minor())
 	isUnsupported := r.snap.Kubelet.Version != "" && r.snap.Kubelet.Release == "" // only a supported version has a Release
 	if isUnsupported && !r.opts.isReleaseNamed() {
 		return nil
@@ -271,11 +271,10 @@ func ParseRelease(version string, keywords ...string) (release string, known boo
 // resolveReleases returns releases without duplicates. It replaces the keyword Current by the installed release, and Next
 // by the release after that. It fails if a keyword stands for a release that ckpt does not know or cannot determine.
 //
-// The exception is Next on a node with the newest release that ckpt knows: Next is then left out. That is an error only if
-// no other release remains.
-func resolveReleases(releases []string, installed string) (resolved []string, err error) {
+// The exception is Next on a node with the newest release that ckpt knows: its release is then returned as skipped. That is an
+// error only if no other release remains.
+func resolveReleases(releases []string, installed string) (resolved []string, skipped string, err error) {
 	known := startup.Releases()
-	nextIsUnknown := false
 	for _, name := range releases {
 		if name != Current && name != Next {
 			resolved = collections.AppendUnique(resolved, name)
@@ -289,15 +288,15 @@ func resolveReleases(releases []string, installed string) (resolved []string, er
 		case slices.Contains(known, wanted.String()): // the next release may be known although the installed one is too old
 			resolved = collections.AppendUnique(resolved, wanted.String())
 		case slices.Contains(known, installed): // the keyword is Next, and the installed release is the newest known one
-			nextIsUnknown = true
+			skipped = wanted.String()
 		default:
-			return nil, fmt.Errorf("ckpt cannot determine the %s release, because the release of this node's kubelet is not known", name)
+			return nil, "", fmt.Errorf("ckpt cannot determine the %s release, because the release of this node's kubelet is not known", name)
 		}
 	}
-	if nextIsUnknown && resolved == nil {
-		return nil, fmt.Errorf("ckpt does not know any kubelet release after %s", installed)
+	if skipped != "" && resolved == nil {
+		return nil, "", fmt.Errorf("ckpt does not know any kubelet release after %s", installed)
 	}
-	return resolved, nil
+	return resolved, skipped, nil
 }
 
 // reader reads the parts of one node in order, and stores them in a snapshot. What it cannot read becomes a gap there: a
@@ -333,6 +332,9 @@ func (r *reader) readUserFile(path string) ([]byte, error) {
 		return c.Bytes, err
 	}
 	blob, outsideErr := r.opts.readOutsideRoot(path)
+	if outsideErr != nil && notCollected { // outsideErr is not wrapped, because the file may well exist on the node
+		return nil, fmt.Errorf("on this machine, %v; the node's archive does not have the file either", outsideErr)
+	}
 	if outsideErr != nil {
 		return nil, err // this machine was only a fallback, so report why the file could not be read inside the root
 	}

@@ -132,7 +132,7 @@ func TestRelativeReleases(t *testing.T) {
 		{"", []string{"1.30"}, "1.30"},
 	}
 	for _, tt := range tests {
-		got, err := resolveReleases(tt.ask, tt.own)
+		got, _, err := resolveReleases(tt.ask, tt.own)
 		if strings.Join(got, " ") != tt.want || (err != nil) != (tt.want == "") {
 			t.Errorf("relative(%v, %q) = %v, %v, want %s", tt.ask, tt.own, got, err, tt.want)
 		}

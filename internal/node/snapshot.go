@@ -36,6 +36,8 @@ type Snapshot struct {
 	Overridden *config.Config
 	// AskedGates are the feature gates in Configured that come from the caller rather than from the node.
 	AskedGates map[string]bool
+	// SkippedRelease is the release after the node's own, if the caller has asked about it and ckpt does not know it.
+	SkippedRelease string
 
 	// HostDir is the path by which this process reaches Dir. NoDir is set if that directory does not exist.
 	HostDir string

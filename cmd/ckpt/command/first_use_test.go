@@ -127,3 +127,33 @@ hunter2
 		}
 	}
 }
+
+func TestSummaryDoesNotUndercountStartingKubelets(t *testing.T) {
+	says(t, "verify "+examplesDir+"healthy-node.tar.gz ../../../testdata/incidents/stopped-reservation-1.34.tar.gz", exitBad,
+		"1 of 2 nodes passed the check. 1 node has pods at risk.")
+}
+
+func TestPodIsNamedAsKubectlNamesIt(t *testing.T) {
+	const explain = "explain " + examplesDir + "healthy-node.tar.gz --pod "
+	says(t, explain+"db", exitGood, "Did you mean shop/db-")
+	says(t, explain+"pod/db", exitGood, "Did you mean shop/db-")
+	_, want, _ := runCkpt(strings.Fields(explain + "db-db97dc67c-4lzzb")...)
+	says(t, explain+"pod/db-db97dc67c-4lzzb", exitGood, want)
+}
+
+func TestMistakesWithTheConfigFlag(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "new.yaml")
+	verify := "verify " + examplesDir + "healthy-node.tar.gz --config " + file
+	says(t, verify, exitUndecided, `new.yaml" does not exist`)
+	for text, cause := range map[string]string{
+		"kubeReserved:\n\tcpu: 1\n":                        "line 2 is indented with a tab",
+		"# a:\u00a0b\nport: 1\nmaxPods:\u00a05\nkind: a\n": "line 3 has a non-breaking space",
+		"```yaml\nmaxPods: 5\n```\n":                       "line 1 is a Markdown code fence",
+		"a: [\n\tb,\n":                                     "did not find expected node content", // the tab is allowed there
+	} {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		says(t, verify, exitBad, "new.yaml is not valid YAML.", cause)
+	}
+}

@@ -46,6 +46,7 @@ func TestPluginTakesStatusesForData(t *testing.T) {
 		"row": {"a|Error|1|a\tbad\tstops\t1.37" + odd + "\t1–2" + odd + "\tfix" + odd + "\n\x01b|Completed|0|\x01", exitBad, "1–2?[2J???"},
 		"good with a warning": {"a|Completed|0|x\tgood\t\t1.37\tmay reject p\twait\n\x01b|Completed|0|x\tgood\t\t1.37\t\t\n\x01", exitGood,
 			"settings. 1 node has warnings.\nNODE  KUBELET    PROBLEM       FIX\na     1.37       may reject p  wait\n"},
+		"pods at risk":  {"a|Error|1|x\tbad\tloses\t1.37\tp\tf\n\x01b|Completed|0|\x01", exitBad, "1 of 2 nodes passed the check."},
 		"host name":     {"a|Error|1|x\tbad\tstops\t1.37\tgates\tkubectl drain x --force\n\x01b|Completed|0|\x01", exitBad, "kubectl drain a --force"},
 		"usage":         {"a|Error|2|ckpt: " + odd + "\x01b|Error|2|ckpt: " + odd + "\x01", exitUsage, "ckpt: ?[2J"},
 		"forged record": {"a|OOMKilled|137|\x01b|Completed|0|\x01a|Completed|0|\x01", exitUndecided, "more than one"},

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
@@ -61,5 +62,19 @@ func TestMemoryThresholdIsJudgedByUnusedMemory(t *testing.T) {
 		if code, out, errs := run(0, nil, "verify", "--root", root, "--set", "evictionHard.memory.available=2Gi"); code != want {
 			t.Errorf("with %q: code %d, want %d: %s%s", lines, code, want, out, errs)
 		}
+	}
+}
+
+func TestUnknownNextReleaseIsNamed(t *testing.T) {
+	known := startup.Releases()
+	root := fakenode.Situation{Make: func(n *fakenode.Node) { n.Release = known[len(known)-1] }}.Tree(t, runCkpt)
+	const older, note = examplesDir + "healthy-node.tar.gz", "was not checked; that needs a newer version of ckpt"
+	for _, paths := range []string{root, root + " " + older, root + "/var/lib/kubelet/cpu_manager_state"} {
+		for _, format := range []string{"text", "json", "tsv"} {
+			says(t, "verify --strict --kubelet current,next -o "+format+" "+paths, exitGood, note)
+		}
+	}
+	if _, out, _ := runCkpt("verify", "--kubelet", "current,next", older); strings.Contains(out, note) {
+		t.Errorf("the next release is known, but the answer is:\n%s", out)
 	}
 }

@@ -45,6 +45,7 @@ type Told struct {
 	noteRows       int      // how many of the last Rows are notes
 	group          int      // equal for releases whose answers are printed as one; counted from 1
 	podListCommand string   // the command that repeats the check with a list of pods
+	unchecked      string   // the devices that a good answer does not cover
 	startIsUnknown bool     // it is not known whether the kubelet starts
 }
 
@@ -93,6 +94,7 @@ func toldOf(a *assess.Answer) Told {
 		fixSummary:     summaryOfFix(a.Actions),
 		next:           a.Next,
 		fullSentence:   a.SentenceWithReasons,
+		unchecked:      a.UncheckedDevices,
 		podListCommand: a.WithSpecs,
 		startIsUnknown: a.Start.Undecided != "",
 	}

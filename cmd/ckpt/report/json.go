@@ -50,7 +50,8 @@ type fileObject struct {
 	Causes  []string        `json:"causes,omitzero"`
 	Fix     []string        `json:"fix,omitzero"` // in order
 	Actions []assess.Action `json:"actions,omitzero"`
-	Next    string          `json:"next,omitempty"` // a step that finds out more
+	Next    string          `json:"next,omitempty"`  // a step that finds out more
+	Notes   []string        `json:"notes,omitempty"` // about the node on which the file was checked
 }
 
 const schemaVersion = 1
@@ -67,7 +68,7 @@ func fileObjectOf(f File, o Options) fileObject {
 	var advice *assess.Answer // has the causes and steps; it stays nil for a node that has no main answer
 	if f.OnNode != nil {
 		ofNode := AnswerOf(f.OnNode)
-		obj.Answer, advice = ofNode.Line(), f.OnNode.Main
+		obj.Answer, obj.Notes, advice = ofNode.Line(), f.OnNode.Notes, f.OnNode.Main
 	} else {
 		// Even ckpt explain gets the brief answer here. Its JSON has the details, such as the checksums, in other fields.
 		ofFile := f.answer(o, brief)

@@ -29,6 +29,8 @@ type Nodes struct {
 	withoutSys        int    // the number of nodes for which only /sys is missing
 	nextWithoutSys    string // the next step for those nodes
 	withoutStateFiles int    // the number of good nodes without state files
+	uncheckedDevices  int    // the number of good nodes whose devices were not all checked
+	skippedRelease    string // the note for the nodes whose next release ckpt does not know
 	podListMismatches int    // the number of nodes that do not match the list of pods
 	onlySimulated     bool   // for some good node, only the simulation shows that its kubelet starts
 	hasSOSReport      bool   // some nodes are sos reports, which lack some state files
@@ -152,6 +154,10 @@ func (n *Nodes) recordInputNotes(a *NodeAnswer, told Told) {
 	if told.podListCommand != "" { // a list of pods could settle this node's answer
 		n.podListCommand = told.podListCommand
 	}
+	if told.unchecked != "" {
+		n.uncheckedDevices++
+	}
+	n.skippedRelease = cmp.Or(n.skippedRelease, assess.SkippedReleaseNote(a.Node))
 	if a.Node == nil {
 		return
 	}
@@ -344,6 +350,10 @@ func (n *Nodes) summary(unread error) string {
 		addCount(n.goodNodes(unknownTotal)-len(n.initializing), "node passed the check", "nodes passed the check")
 	}
 	addCount(n.podListMismatches, "node does not fully match the list of pods", "nodes do not fully match the list of pods")
+	addCount(n.uncheckedDevices, "node has devices that could not be checked", "nodes have devices that could not be checked")
+	if n.skippedRelease != "" {
+		sentences = append(sentences, n.skippedRelease)
+	}
 	if n.hasSOSReport {
 		sentences = append(sentences, assess.PartialSOSReportNote)
 	}
@@ -365,14 +375,17 @@ func (n *Nodes) goodNodes(unknown int) int {
 	return n.total - len(n.notStarting) - len(n.podsAtRisk) - len(n.warned) - unknown - n.withoutSys
 }
 
-// mainSentence returns the first sentence of the summary, which says how many kubelets will or will not start. Bad news
-// comes first. It returns "" if there is nothing to say about that. unknown is the number of nodes that could not be
-// checked, without the copies that only lack /sys.
+// mainSentence returns the first sentence of the summary, which says how many kubelets will or will not start, or how
+// many nodes are good. Bad news comes first. It returns "" if there is nothing to say about that.
+//
+// unknown is the number of nodes that could not be checked, without the copies that only lack /sys.
 func (n *Nodes) mainSentence(unknown int, wholeInputRead bool) string {
 	good := n.goodNodes(unknown) + len(n.warned) // the kubelet of a node with warnings starts too
 	switch {
 	case len(n.notStarting) > 0:
 		return fmt.Sprintf("%d of %d kubelets will not start", len(n.notStarting), n.total)
+	case good > 0 && good < n.total: // the other kubelets may start too, so a count of those that start would be too low
+		return fmt.Sprintf("%d of %d nodes passed the check", n.goodNodes(unknown), n.total)
 	case good > 0 && n.onlySimulated:
 		return n.someKubelets(good, wholeInputRead) + " will start, judging by their state files and resource settings"
 	case good > 0:

@@ -56,7 +56,7 @@ func (a *NodeAnswer) tsvLines() string {
 	}
 	lines := first.String()
 	for _, t := range a.Told {
-		line := tsvRowOf(a.Name, t).String()
+		line := tsvRowOf(a.Name, t).noting(t.unchecked).String()
 		if t.Release != main.Release && len(lines)+len(line) <= maxTSV {
 			lines += line
 		}
@@ -79,7 +79,16 @@ func tsvRowOfNode(a *NodeAnswer, main Told) tsvRow {
 	case row.problem == "":
 		row.problem = a.Undecided
 	}
-	return row
+	return row.noting(main.unchecked).noting(assess.SkippedReleaseNote(a.Node))
+}
+
+// noting returns the row with a note after its problem. Either may be empty.
+func (r tsvRow) noting(note string) tsvRow {
+	if r.problem != "" && note != "" {
+		r.problem += "; "
+	}
+	r.problem += note
+	return r
 }
 
 // tsvRowOf returns the row for the answer of one release on the named node. A bad answer has the effect "stops" if the

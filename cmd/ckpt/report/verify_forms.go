@@ -223,6 +223,8 @@ type nodeObject struct {
 	Gaps         []gapObject  `json:"gaps"`
 	// UncheckedRejections are the reasons for which a kubelet can reject a pod, and which ckpt does not simulate.
 	UncheckedRejections []string `json:"uncheckedRejections,omitempty"`
+	// Notes apply to the node with any kubelet release.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // gapObject is the JSON of missing evidence.
@@ -259,7 +261,7 @@ func (a *NodeAnswer) jsonObject(o Options) nodeObject {
 		}
 	}
 	if a.result != nil {
-		obj.UncheckedRejections = a.result.UncheckedRejections()
+		obj.UncheckedRejections, obj.Notes = a.result.UncheckedRejections(), a.result.Notes
 	}
 	for _, f := range a.FileVerdicts {
 		obj.FileVerdicts = append(obj.FileVerdicts, verdictObjectOf(f, o))

@@ -82,6 +82,14 @@ func PodListNote(n *node.Snapshot) string {
 	return note
 }
 
+// SkippedReleaseNote says that the next release was asked about, but not checked. Otherwise it is "". n may be nil.
+func SkippedReleaseNote(n *node.Snapshot) string {
+	if n == nil || n.SkippedRelease == "" {
+		return ""
+	}
+	return "the next release, " + n.SkippedRelease + ", was not checked; that needs a newer version of ckpt"
+}
+
 // restartNotes returns notes on the pods and containers that the starting kubelet restarts or stops, although they lose
 // no assignment. It returns nil unless the question is about the whole node, and the kubelet starts.
 func (an answerer) restartNotes() (notes []string) {

@@ -23,6 +23,8 @@ type FirstLine struct {
 	SentenceAfterStart string
 	// Reason is the one reason in the Sentence of a bad answer, such as "the machine has changed".
 	Reason string
+	// UncheckedDevices is the clause with which a good answer ends if ckpt could not check the devices of some pods.
+	UncheckedDevices string
 }
 
 // fixedFirstLine returns a first line that is the same in all forms.
@@ -38,6 +40,8 @@ func (an answerer) firstLine(a *Answer) FirstLine {
 		line.SentenceWithReasons = an.badSentence(a, a.Basis, joinHeadlines(mainReasons(a)))
 	case a.Outcome == Unknown && !a.hasProblems():
 		line.SentenceWithReasons = strings.TrimSuffix(line.Sentence, ".") + ": " + a.Gap.Err.Error() + "."
+	case a.Outcome == Good:
+		line.SentenceWithReasons, line.UncheckedDevices = line.Sentence, an.uncheckedDevices()
 	default:
 		line.SentenceWithReasons = line.Sentence
 	}
@@ -76,13 +80,17 @@ func mainReason(a *Answer) string {
 // prediction rests on, unless the running kubelet is the basis.
 func (an answerer) goodSentence(basis Basis) string {
 	n, with := an.Node, an.withSettings()
+	unchecked := an.uncheckedDevices()
+	if unchecked != "" {
+		unchecked = " " + words.Capitalise(unchecked) + "."
+	}
 	switch {
 	case an.File != "" && n.Only == "" && !an.Start.Reads(an.File):
 		return " will not read " + an.File + with + "."
 	case an.File != "" && an.beforeDeletion().IsMissing(an.File):
 		return " does not need " + an.File + with + ", which does not exist."
 	case an.File != "":
-		return " will accept " + an.File + with + "."
+		return " will accept " + an.File + with + "." + unchecked
 	case n.Only != "":
 		return an.startPhrase(basis) + ". Nothing else was checked."
 	}
@@ -95,7 +103,7 @@ func (an answerer) goodSentence(basis Basis) string {
 	if looksNew && podsMayRun { // whatever the basis, say that there were no files to check such pods against
 		return " will start" + with + ", judging by the resource settings. There are no state files yet."
 	}
-	kept, unchecked := "CPUs, memory and devices", an.uncheckedDevicesSentence()
+	kept := "CPUs, memory and devices"
 	if unchecked != "" {
 		kept = "CPUs and memory"
 	}
@@ -109,9 +117,12 @@ func (an answerer) goodSentence(basis Basis) string {
 	return starts + ", and running pods keep their " + kept + "." + unchecked
 }
 
-// uncheckedDevicesSentence returns a sentence, with a space before it, if running pods may have devices that ckpt could
-// not compare with the device manager's file. Otherwise it returns "".
-func (an answerer) uncheckedDevicesSentence() string {
+// uncheckedDevices returns a clause if running pods may have devices that ckpt could not compare with the device
+// manager's file. It returns "" otherwise, or if the question is not about devices.
+func (an answerer) uncheckedDevices() string {
+	if an.Node.Only != "" || (an.File != "" && an.File != startup.DeviceCheckpoint) {
+		return ""
+	}
 	in := an.startInput()
 	undecided := in.CompareDevices().Undecided
 	isUnrecorded := func(h startup.Holder) bool { return an.pods().Pod(h.Pod).IsUnrecorded() }
@@ -119,9 +130,9 @@ func (an answerer) uncheckedDevicesSentence() string {
 	case len(undecided) == 0:
 		return ""
 	case an.evidence().mayGetSpecs() && slices.ContainsFunc(undecided, isUnrecorded):
-		return " Devices cannot be checked without --pods."
+		return "devices cannot be checked without --pods"
 	}
-	return " The devices of " + podsPhrase(an.Node, undecided) + " could not be checked."
+	return "the devices of " + podsPhrase(an.Node, undecided) + " could not be checked"
 }
 
 // unknownSentence returns the first line of an answer that is unknown because of the gap g. The line says what is
