@@ -73,14 +73,20 @@ func (op *operator) reseal() error {
 	return nil
 }
 
-var rejectionWarning = regexp.MustCompile(`reject|(will|may) stop`)
+var (
+	// impactRow matches a row with the label "impact", and the lines that continue it.
+	impactRow        = regexp.MustCompile(`(?m)^  impact  .*(\n   .*)*`)
+	rejectionWarning = regexp.MustCompile(`reject|(will|may) stop`)
+)
 
-// namedInPlan returns the harmed pods that the plan has named. A warning of other CPUs does not announce a rejection.
+// namedInPlan returns the harmed pods that an impact row of the plan has named. A warning of other CPUs does not announce a rejection.
 func (r rehearsal) namedInPlan(harms []harm) (named []threat) {
-	for _, h := range harms {
-		isUnderstated := h.Kind == podStopped && !rejectionWarning.MatchString(r.planText)
-		if strings.Contains(r.planText, "/"+h.Pod) && !isUnderstated {
-			named = append(named, threat{Pod: h.UID})
+	for _, row := range impactRow.FindAllString(r.planText, -1) {
+		for _, h := range harms {
+			isUnderstated := h.Kind == podStopped && !rejectionWarning.MatchString(row)
+			if strings.Contains(row, "/"+h.Pod) && !isUnderstated {
+				named = append(named, threat{Pod: h.UID})
+			}
 		}
 	}
 	return named

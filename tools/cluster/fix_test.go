@@ -40,11 +40,12 @@ func TestJudgeReseal(t *testing.T) {
 		harms []harm
 		want  class
 	}{
-		{"ns/a may move", moved, lossy},
-		{"ns/b may move", moved, harmfulFix},
-		{"ns/a may move", rejected, harmfulFix},
-		{"ns/a will be rejected", rejected, lossy},
-		{"ns/a may move", nil, harmfulFix},
+		{"  impact  ns/a may move", moved, lossy},
+		{"  edit    ns/a has other CPUs", moved, harmfulFix},
+		{"  impact  ns/b may move", moved, harmfulFix},
+		{"  impact  ns/a may move", rejected, harmfulFix},
+		{"  impact  ns/a will be rejected", rejected, lossy},
+		{"  impact  ns/a may move", nil, harmfulFix},
 	} {
 		r := recording{Question: question{Kind: resealTrial, Edit: handEdit{Change: cpusMoved}},
 			Fix: []string{resealFlag, allowLossFlag}, Outcome: outcome{Started: true, Harms: c.harms}}
@@ -58,15 +59,20 @@ func TestJudgeReseal(t *testing.T) {
 func TestJudgeNamedFix(t *testing.T) {
 	rejected := outcome{Started: true, Harms: []harm{{Pod: "a", UID: "a", Kind: podStopped, Text: "rejected"}}}
 	for _, c := range []struct {
-		plan      string
-		fixStarts bool
-		want      class
+		plan                string
+		fixStarts, fixStops bool
+		want                class
 	}{
-		{"ns/a will be rejected", false, lossy},
-		{"ns/b will be rejected", false, harmfulFix},
-		{"ns/a will be rejected", true, harmfulFix},
+		{plan: "  impact  ns/a will be rejected", want: lossy},
+		{plan: "  impact  2 pods will be rejected:\n          ns/a, ns/b", want: lossy},
+		{plan: "  impact  ns/b will be rejected", want: harmfulFix},
+		{plan: "  note    ns/a will be rejected", want: harmfulFix},
+		{plan: "  impact  ns/b will be rejected\n  change  add ns/a", want: harmfulFix},
+		{plan: "  impact  ns/b will be rejected\n  impact  ns/a may move", want: harmfulFix},
+		{plan: "  impact  ns/a will be rejected", fixStarts: true, want: harmfulFix},
+		{plan: "  impact  ns/a will be rejected", fixStops: true, want: harmfulFix},
 	} {
-		r := recording{Question: question{Kind: fixTrial, Named: true}, FixStartedKubelet: c.fixStarts, Outcome: rejected}
+		r := recording{Question: question{Kind: fixTrial, Named: true}, FixStartedKubelet: c.fixStarts, FixStoppedKubelet: c.fixStops, Outcome: rejected}
 		fix := &repair{Written: true, rehearsal: rehearsal{planText: c.plan}}
 		if got, _ := r.verdicts(answers{repair: fix}); got.class != c.want {
 			t.Errorf("%+v: got %v", c, got)

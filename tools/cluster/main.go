@@ -71,6 +71,9 @@
 //	unsettled        the pods did not reach the planned state, so nothing was judged
 //	other plan       in a replay, ckpt advises or writes something else than was tried
 //
+// In the printed plan for named files, only an "impact" row announces a loss. Without --allow-loss,
+// that row excuses nothing if fix itself started the kubelet.
+//
 // Harm is needless in these cases, even if ckpt has announced it:
 //
 //   - A step deletes or restarts a pod that runs and has lost nothing.

@@ -159,7 +159,8 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 		}
 	}
 	// The exit code for named files is only about those files. So only the plan warns an operator who starts the kubelet by hand.
-	if allowLoss || (r.Question.Named && !r.FixStartedKubelet) {
+	startedByHand := !r.FixStartedKubelet && !r.FixStoppedKubelet // older recordings have only the second field
+	if allowLoss || (r.Question.Named && startedByHand) {
 		announced = append(announced, fix.namedInPlan(r.Outcome.Harms)...)
 	}
 	named, hasUnnamedCost := said.advised.costs()
