@@ -6,8 +6,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,6 +29,7 @@ const (
 
 // busy checks a healthy node again and again while pods come and go. The node also has broken pods with devices. They
 // may not slow a check down, and no check may warn of anything else, until a cpuset is changed behind the kubelet's back.
+// Every second check reads --pods from kubectl.
 func (c *cluster) busy(checks int, seed uint64) error {
 	defer c.down()
 	if err := c.up(0, ""); err != nil {
@@ -49,15 +52,17 @@ func (c *cluster) busy(checks int, seed uint64) error {
 	}
 	visits := startVisits(seed, c.visit)
 	defer visits.end()
-	alarms, err := countAlarms(checks, visits, func() error { return c.expectWarningsOnlyOf(broken) })
-	if err != nil {
-		return err
-	}
-	fmt.Printf("%d checks while %d pods came and went: %d alarms\n", checks, visits.pods.Load(), alarms)
-	if alarms > 0 {
-		err = errors.New("a healthy node raised alarms")
-	}
+	alone, piped := c.ckptOn(busyNode), withPipedPods(busyNode, func(args ...string) *exec.Cmd { return c.on(busyNode, args...) })
+	err = visits.runChecks(os.Stdout, checks,
+		checkKind{"without --pods", func() error { return alone.expectWarningsOnlyOf(broken) }},
+		checkKind{"with --pods from kubectl", func() error { return piped.expectWarningsOnlyOf(broken) }})
 	return errors.Join(tooSlow, err, c.widen("pinned"))
+}
+
+// withPipedPods returns a ckpt that reads the node's pods from kubectl through a pipe. Pods may change while ckpt waits for the list.
+func withPipedPods(node string, onNode func(args ...string) *exec.Cmd) program {
+	line := "kubectl get pods -A --field-selector spec.nodeName=" + node + ` -o json | ckpt "$@" --pods -`
+	return func(args ...string) *exec.Cmd { return onNode(append([]string{"sh", "-c", line, "sh"}, args...)...) }
 }
 
 // addBrokenPods adds pods with devices that crash, lack their image, or have waited a minute for an init container.
@@ -119,12 +124,12 @@ func (c *cluster) compareTimes() error {
 }
 
 // expectWarningsOnlyOf requires that ckpt verify exits 0, and that --strict objects to nothing but some pods.
-func (c *cluster) expectWarningsOnlyOf(pods []pod) error {
-	if _, err := c.output(busyNode, "ckpt", "verify"); err != nil {
+func (p program) expectWarningsOnlyOf(pods []pod) error {
+	if _, err := output(p("verify")); err != nil {
 		return err
 	}
 	var said answer
-	if _, err := c.ckptOn(busyNode).run(&said, "verify", "--strict"); err != nil {
+	if _, err := p.run(&said, "verify", "--strict"); err != nil {
 		return err
 	}
 	for _, f := range said.Findings {
@@ -164,19 +169,35 @@ func (v *visits) end() {
 	v.workers.Wait()
 }
 
-// countAlarms runs a check so many times, and prints each failure. It gives up if a visit fails.
-func countAlarms(checks int, v *visits, check func() error) (alarms int, err error) {
-	for i := range checks {
-		if v.ctx.Err() != nil {
-			return alarms, context.Cause(v.ctx)
-		}
-		if err := check(); err != nil {
+// checkKind is one way to check a healthy node. An error of run is an alarm.
+type checkKind struct {
+	name string
+	run  func() error
+}
+
+// runChecks runs so many checks, in which the kinds take turns. It prints each alarm, and then the counts. It ends early only if
+// a visit fails.
+func (v *visits) runChecks(w io.Writer, checks int, kinds ...checkKind) error {
+	counts := make([]struct{ checks, alarms int }, len(kinds))
+	var done, alarms int
+	for ; done < checks && v.ctx.Err() == nil; done++ {
+		kind, count := kinds[done%len(kinds)], &counts[done%len(kinds)]
+		count.checks++
+		if err := kind.run(); err != nil {
+			count.alarms++
 			alarms++
-			fmt.Printf("check %d: %v\n", i+1, err)
+			fmt.Fprintf(w, "check %d, %s: %v\n", done+1, kind.name, err)
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	return alarms, nil
+	fmt.Fprintf(w, "%d checks while %d pods came and went: %d alarms\n", done, v.pods.Load(), alarms)
+	for i, kind := range kinds {
+		fmt.Fprintf(w, "  %d checks %s: %d alarms\n", counts[i].checks, kind.name, counts[i].alarms)
+	}
+	if alarms > 0 {
+		return errors.Join(errors.New("a healthy node raised alarms"), context.Cause(v.ctx))
+	}
+	return context.Cause(v.ctx)
 }
 
 // startBusyNode starts a node with its device plugin, and the healthy pods that stay.

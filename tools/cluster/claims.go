@@ -144,15 +144,7 @@ func (d *driverNode) emptyCheckpoint() error {
 func (d *driverNode) checkWhileClaimsChange(checks int, seed uint64) error {
 	visits := startVisits(seed, d.visitWithClaim)
 	defer visits.end()
-	alarms, err := countAlarms(checks, visits, d.expectNoWarning)
-	if err != nil {
-		return err
-	}
-	fmt.Printf("%d checks while %d pods with claims came and went: %d alarms\n", checks, visits.pods.Load(), alarms)
-	if alarms > 0 {
-		return errors.New("a healthy node raised alarms")
-	}
-	return nil
+	return visits.runChecks(os.Stdout, checks, checkKind{"of a node with claims", d.expectNoWarning})
 }
 
 // visitWithClaim creates a pod with a claim and deletes it, sometimes by force or before it runs.
