@@ -4,6 +4,7 @@ etc/systemd/system/kubelet.service: |
   ExecStart=/var/lib/kubelet/bin/kubelet --config=/var/lib/kubelet/config.yaml --config-dir=/var/lib/kubelet/config.d --kubeconfig=/var/lib/kubelet/kubeconfig --node-ip=10.99.NUMBER.2 -v=2
   Restart=always
 
+# resolvConf is empty because /etc/resolv.conf may link into the machine's /run, which a node does not see.
 var/lib/kubelet/config.yaml: |
   kind: KubeletConfiguration
   apiVersion: kubelet.config.k8s.io/v1beta1
@@ -17,6 +18,7 @@ var/lib/kubelet/config.yaml: |
   volumePluginDir: /var/lib/kubelet/volumeplugins
   readOnlyPort: 10255
   clusterDNS: [10.96.0.10]
+  resolvConf: ""
   cgroupDriver: cgroupfs
   ALLOW_CGROUP_V1
   failSwapOn: false

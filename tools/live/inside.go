@@ -53,14 +53,8 @@ const cgroups = "/sys/fs/cgroup"
 // removes it.
 func enterCgroups(dir string, remove bool) error {
 	own := cgroups + "/live" + strings.ReplaceAll(dir, "/", "-")
-	mount := func() error {
-		if err := syscall.Mount("cgroup2", cgroups, "cgroup2", 0, ""); err != nil && err != syscall.EBUSY { // it is there
-			return fmt.Errorf("cannot mount cgroup2: %w", err)
-		}
-		return nil
-	}
-	if err := mount(); err != nil {
-		return err
+	if err := showMachineCgroups(); err != nil {
+		return fmt.Errorf("cannot mount the machine's cgroups: %w", err)
 	}
 	if remove {
 		return errors.Join(os.Remove(own+ofPods), os.Remove(own+"/init.scope"), os.Remove(own))
@@ -75,7 +69,23 @@ func enterCgroups(dir string, remove bool) error {
 	if err != nil {
 		return err
 	}
-	return mount()
+	if err := syscall.Mount("cgroup2", cgroups, "cgroup2", 0, ""); err != nil && err != syscall.EBUSY { // it is there
+		return fmt.Errorf("cannot mount cgroup2: %w", err)
+	}
+	return nil
+}
+
+// showMachineCgroups makes the machine's cgroup v2 tree visible at cgroups. It uses the machine's own mount if there is one. In the
+// machine's cgroup namespace, a new mount would reset options such as nsdelegate for all processes.
+func showMachineCgroups() error {
+	if _, err := os.Stat(cgroups + "/cgroup.controllers"); err == nil {
+		return nil
+	}
+	const besideV1 = cgroups + "/unified"
+	if _, err := os.Stat(besideV1 + "/cgroup.controllers"); err == nil {
+		return syscall.Mount(besideV1, cgroups, "", syscall.MS_BIND, "")
+	}
+	return syscall.Mount("cgroup2", cgroups, "cgroup2", 0, "")
 }
 
 // ofPods is the cgroup of containers where a kubelet makes none for pods, as here.
