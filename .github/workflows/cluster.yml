@@ -17,4 +17,10 @@ jobs:
       # The newest kubelet may need a newer Go than ckpt does.
       - run: sudo env "PATH=$PATH" GOTOOLCHAIN=auto go run -C tools ./cluster
       # The judge tries the current kubelets, on other random nodes each week.
-      - run: sudo env "PATH=$PATH" GOTOOLCHAIN=auto go run -C tools ./cluster -seed "$GITHUB_RUN_ID" -nodes 6 judge 200
+      - run: sudo env "PATH=$PATH" GOTOOLCHAIN=auto go run -C tools ./cluster -seed "$GITHUB_RUN_ID" -nodes 6 -record "$RUNNER_TEMP/trials" judge 200
+      # The log names the wrong trials, and "cluster replay" judges their recordings again.
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v7
+        with:
+          name: trials
+          path: ${{ runner.temp }}/trials
