@@ -15,7 +15,7 @@ import (
 // of a file. It ignores o.Releases and o.Gates.
 //
 // Convert fails if that kubelet would lose part of the content. It also fails for a corrupt or damaged file,
-// because a new checksum would hide the damage.
+// because a new checksum would hide the damage. To accept a loss, or to name a format, use [Migrate].
 func Convert(blob []byte, version string, gates map[string]bool, o Options) ([]byte, error) {
 	o.Releases, o.Gates = nil, nil
 	v := Judge(blob, o)
@@ -135,7 +135,7 @@ func convertTo(v *Verdict, id string, goal conversionGoal, o *Options) (c conver
 	if id == "" {
 		return c, errors.New("a release or a format is required")
 	}
-	err = errors.New("no release writes this format")
+	err = errors.New("no release writes this kind of file in that format")
 	for _, w := range slices.Backward(k.kubelets()) { // within a release, the default gates come last
 		otherRelease := goal.release != "" && goal.release != w.Release.String()
 		if writes, _, _ := k.example(w); writes != id || otherRelease {

@@ -48,9 +48,11 @@ func (f *File) complete(file *remedy.SingleFile, q Question) remedy.Change {
 		return new(Of(file.New, q))
 	}
 	result := judgeResult()
-	hasTrouble := func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted || a.Stops != "" }
 	if release := FixRelease(q.Releases); release != "" && slices.ContainsFunc(result.Verdict.Kubelets, hasTrouble) {
 		if refusal := file.Convert(release, q.Gates); refusal != nil {
+			if !q.OnNode { // a node gives its own advice
+				preferGates(refusal, result.Verdict.Kubelets, file.Steps != nil)
+			}
 			return remedy.Refused(refusal)
 		}
 		result = judgeResult()
@@ -64,6 +66,30 @@ func (f *File) complete(file *remedy.SingleFile, q Question) remedy.Change {
 		return remedy.Refused(refusal)
 	}
 	return file.Change
+}
+
+func hasTrouble(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted || a.Stops != "" }
+
+// preferGates changes the refusal of a lossy conversion if the release reads the whole file with other feature gates. No
+// pod has to leave the node then. answers are those of that release, with the default gates first and then ever more gates.
+func preferGates(r *remedy.Refusal, answers []kubelet.Answer, needsRepair bool) {
+	i := slices.IndexFunc(answers, func(a kubelet.Answer) bool { return !hasTrouble(a) })
+	if i <= 0 {
+		return
+	}
+	gates, flag := GateNames(answers[i].Gates), GatesFlag(answers[i].Gates)
+	canRead := "kubelet " + r.LossyRelease + " can read "
+	if startsByDefault := answers[0].Verdict == kubelet.Lossy && answers[0].Stops == ""; startsByDefault {
+		canRead += "all of "
+	}
+	r.LossyRelease = ""
+	if needsRepair {
+		r.Condition = "left as it is, because " + canRead + "the fixed file only with " + gates
+		r.WayOut = []string{"repeat this command with " + flag, "start the kubelet with " + gates}
+	} else {
+		r.Condition = "intact, but " + canRead + "it only with " + gates
+		r.WayOut = []string{"start the kubelet with " + gates + "; to check the file for such a kubelet, add " + flag}
+	}
 }
 
 // refusal says what is wrong with a file that ckpt fix leaves as it is. It returns nil for a good file.

@@ -19,6 +19,7 @@ const formsAnnotation = "ckpt_forms"
 func addCompletions(cmd *cobra.Command) {
 	completions := map[string]cobra.CompletionFunc{
 		"as":      completeWith(releaseNames),
+		"format":  completeWith(writableFormats),
 		"gates":   completeWith(gateNames),
 		"kind":    completeWith(kindNames),
 		"kubelet": completeRelease,

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 )
 
@@ -21,7 +22,6 @@ func deprecatedCommands(env Env) []*cobra.Command {
 		deprecate(newMachine(env), "ckpt debug machine"),
 		deprecate(newPreflight(env), "ckpt verify --steps"),
 		deprecate(newRepair(env), "ckpt fix FILE"),
-		deprecate(newMigrate(env), "ckpt fix --kubelet RELEASE"),
 		deprecate(newAdopt(env), "ckpt fix"),
 	}
 }
@@ -136,5 +136,12 @@ func (o *explainOptions) addDeprecatedFlags(cmd *cobra.Command) {
 			o.deep = true
 		}
 		return run(cmd, paths)
+	}
+}
+
+// addChanges adds a row "PATH: OLD → NEW" for each change. An empty value is shown as "".
+func addChanges(rows *output.Rows, changes []kubelet.Change) {
+	for _, c := range changes {
+		rows.Add("change", c.Path+": "+cmp.Or(c.Old, `""`)+" → "+cmp.Or(c.New, `""`))
 	}
 }

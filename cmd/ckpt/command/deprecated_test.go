@@ -28,7 +28,6 @@ func TestDeprecatedNamesSuccessor(t *testing.T) {
 		"machine --root missing":                        "debug machine",
 		"preflight --root missing":                      "verify --steps",
 		"repair --dry-run missing":                      "fix FILE",
-		"migrate --dry-run --kubelet 1.37 missing":      "fix --kubelet RELEASE",
 		"adopt --dry-run --kubelet 1.37 --root missing": "fix",
 	} {
 		name := strings.Fields(line)[0]

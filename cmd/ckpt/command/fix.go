@@ -47,10 +47,12 @@ and devices unless you add --allow-loss.
 
 Without PATH, fix repairs this node. If PATH is the directory of one node, fix
 repairs that node. If PATH is a state file or a directory of state files, fix
-repairs only those files; add --kubelet to convert them for another release.
-A file in a node's kubelet directory is repaired as part of that node, even if
-it is missing. If you have edited a file on purpose, --reseal keeps the edit and
-computes new checksums.
+repairs only those files. A file in a node's kubelet directory is repaired as
+part of that node, even if it is missing. If you have edited a file on purpose,
+--reseal keeps the edit and computes new checksums.
+
+With --kubelet, fix converts a file only if that release cannot use it as it is.
+To write a file exactly as another release would, use ckpt migrate.
 
 Before fix restarts the kubelet, it checks the whole node with its own settings.
 Flags such as --config or --kubelet can describe a change that you have not made

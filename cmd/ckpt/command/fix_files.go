@@ -1,6 +1,7 @@
 package command
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -12,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // planFiles plans the repair of the files at paths. It asks the same question about them as ckpt verify, and takes each
@@ -116,6 +118,10 @@ func (o *fixOptions) chooseChange(nodes *fileNodes, q judgement.Question) (repai
 	if !onNode && judged.Verdict.Kind != kubelet.Unknown {
 		change = remedy.WithoutNode(change)
 	}
+	if change.Steps != nil {
+		blob = change.New
+	}
+	change = remedy.WithNote(change, o.noteOnKeptFormat(blob, q))
 	change.File = q.Name
 	unchecked := finding.First(judged.Verdict.Findings, finding.NeedsNode)
 	if unchecked != nil {
@@ -123,4 +129,26 @@ func (o *fixOptions) chooseChange(nodes *fileNodes, q judgement.Question) (repai
 	}
 	isForeign := judged.Verdict.Kind == kubelet.Unknown && judged.Verdict.State != kubelet.StateDamaged
 	return repair.NamedFile{Change: change, Foreign: isForeign, NeedsNode: unchecked != nil, MayKeepEdit: mayKeepEdit}, nil
+}
+
+// noteOnKeptFormat says why the fixed file blob does not have the format that the release of --kubelet writes. It returns ""
+// if the file has that format, or if the user has named no release.
+func (o *fixOptions) noteOnKeptFormat(blob []byte, q judgement.Question) string {
+	release := judgement.FixRelease(q.Releases)
+	if release == "" {
+		return ""
+	}
+	m, err := kubelet.Migrate(blob, kubelet.Target{Release: release, Gates: q.Gates}, q.KubeletOptions(kubelet.Unknown))
+	if err != nil || m.From == m.To {
+		return ""
+	}
+	note := fmt.Sprintf("kubelet %s reads %s, so no conversion is needed; to write %s anyway, ", release, m.From, m.To)
+	if q.OnNode || o.root != "" || o.containers != "" { // the command below would not be enough
+		return note + "see ckpt migrate --help"
+	}
+	flags := "--kubelet " + release
+	if len(m.Gates) > 0 {
+		flags += " " + judgement.GatesFlag(m.Gates)
+	}
+	return note + "run: ckpt migrate " + flags + " --in-place " + termtext.ShellPath(q.Name)
 }

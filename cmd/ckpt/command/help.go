@@ -23,7 +23,7 @@ type flagGroup struct {
 // otherFlags.
 var flagGroups = []flagGroup{
 	{"Common flags", []string{"yes", "dry-run", "allow-loss", "undo", "pod", "cpu", "numa", "fits", "as",
-		"kubelet", "set", "gates", "pods", "root", "output"}},
+		"kubelet", "format", "set", "gates", "pods", "root", "output", "in-place"}},
 	{"Flags for a single file", []string{"reseal", "policy", "kind", "with", "containers"}},
 	{"Flags for monitoring and automation", []string{"strict", "every", "write", "boot"}},
 	{"Flags that override what ckpt finds on the node", []string{"config", "config-dir", "kubelet-flags", "machine", "sysfs", "procfs"}},

@@ -70,8 +70,25 @@ func TestPodListNamesThePodsOfAFile(t *testing.T) {
 
 func TestChecksumOfPastedFile(t *testing.T) {
 	const source, prompt = "cpu/1.29/static-3pods", "$ cat cpu_manager_state\n{"
-	says(t, "verify "+editedCopy(t, source, "{", prompt), exitBad, "in the embedded state file, the checksum matches")
-	says(t, "verify "+editedCopy(t, source, "{", prompt, "2-3", "2-4"), exitBad, "in the embedded state file, the checksum does not match")
+	says(t, "verify "+editedCopy(t, source, "{", prompt), exitBad, "contains an intact state file", "in the embedded state file, the checksum matches")
+	says(t, "verify "+editedCopy(t, source, "{", prompt, "2-3", "2-4"), exitBad, "is damaged", "in the embedded state file, the checksum does not match")
+}
+
+func TestFixPrefersGateToDrain(t *testing.T) {
+	const source, gates = "cpu/1.36/static-pod-level+PLRM", "--gates PodLevelResourceManagers=true"
+	const example = "../../../examples/format-v2/memory_manager_state"
+	for _, command := range []string{"verify", "fix --dry-run"} {
+		says(t, command+" --kubelet 1.37 "+example, exitBad, "is intact, but kubelet 1.37 can read it only with the feature gate")
+	}
+	for _, file := range []string{editedCopy(t, source), editedCopy(t, source, "{", "$ cat cpu_manager_state\n{")} {
+		code, out, _ := runCkpt("fix", "--dry-run", "--kubelet", "1.37", file)
+		if code != exitBad || !strings.Contains(out, gates) || strings.Contains(out, "drain") {
+			t.Errorf("exit code %d, want %d and the gate instead of a drain:\n%s", code, exitBad, out)
+		}
+		says(t, "fix --dry-run --kubelet 1.37 --gates PodLevelResourceManagers=false "+file, exitBad, "kubectl drain")
+		says(t, "fix --dry-run --kubelet 1.35 "+file, exitBad, "kubectl drain")
+		says(t, "fix --yes --kubelet 1.37 "+gates+" "+file, exitGood)
+	}
 }
 
 func TestSyntaxErrorIsShown(t *testing.T) {

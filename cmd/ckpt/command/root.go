@@ -87,6 +87,7 @@ not start. ckpt finds the cause and repairs the files.
 		newExplain(env),
 		newDiff(env),
 		newFix(env),
+		newMigrate(env),
 		newCollect(env),
 		newDebug(env),
 		newVersion(),

@@ -28,7 +28,7 @@ var guessedCommands = map[string]string{
 	"reseal":    "ckpt fix --reseal FILE",
 	"revert":    "ckpt fix --undo",
 	"undo":      "ckpt fix --undo",
-	"convert":   "ckpt fix --kubelet RELEASE",
+	"convert":   "ckpt migrate",
 	"downgrade": "ckpt verify --kubelet RELEASE",
 	"rollback":  "ckpt verify --kubelet RELEASE",
 	"upgrade":   "ckpt verify --kubelet next",

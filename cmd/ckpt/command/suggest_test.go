@@ -18,7 +18,7 @@ func TestSuggestions(t *testing.T) {
 		{[]string{"frobnicate"}, `there is no command "ckpt frobnicate"`},
 		{[]string{"undo"}, `there is no command "ckpt undo"; did you mean "ckpt fix --undo"?`},
 		{[]string{"check", "file", "-o", "json"}, `there is no command "ckpt check"; did you mean "ckpt verify"?`},
-		{[]string{"convert", "--to", "1.35"}, `there is no command "ckpt convert"; did you mean "ckpt fix --kubelet RELEASE"?`},
+		{[]string{"convert", "--to", "1.35"}, `there is no command "ckpt convert"; did you mean "ckpt migrate"?`},
 		{[]string{"verify", "--json"}, `unknown flag: --json; did you mean "-o json"?`},
 		{[]string{"version", "--json"}, "unknown flag: --json"},
 		{[]string{"fix", "--force"}, `unknown flag: --force; did you mean "--yes"?`},

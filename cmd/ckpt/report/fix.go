@@ -150,6 +150,8 @@ func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o Options) {
 	var ofNode []Fixed
 	for _, c := range f.Files {
+		var note output.Rows
+		note.Add("note", remedy.NoteOf(c.Change))
 		switch {
 		case c.Left != "":
 			c.writeRefusal(p, o)
@@ -158,13 +160,13 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 		case f.Undo:
 			rows.Add("change", c.File+": restore the version from before the last fix")
 		case c.Steps == nil && remedy.LacksNode(c.Change):
-			p.Answer(page.Good, c.File+": nothing to fix (not checked against a node).")
+			p.Answer(page.Good, c.File+": nothing to fix (not checked against a node).", note...)
 		case c.Steps == nil: // the plan has no change for this file
-			p.Answer(page.Good, c.File+": nothing to fix.")
+			p.Answer(page.Good, c.File+": nothing to fix.", note...)
 		case node == nil && f.Refused:
 			p.Answer(page.Bad, c.File+" is left as it is, because this repair could harm running pods.", c.stepRows()...)
 		case node == nil:
-			p.Answer(page.Good, c.File+" can be fixed.", c.stepRows()...)
+			p.Answer(page.Good, c.File+" can be fixed.", append(c.stepRows(), note...)...)
 		default:
 			ofNode = append(ofNode, c)
 		}

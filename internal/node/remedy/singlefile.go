@@ -55,6 +55,15 @@ func WithoutNode(c Change) Change {
 // LacksNode reports whether c comes from [WithoutNode].
 func LacksNode(c Change) bool { return c.lacksNode }
 
+// WithNote adds a remark for the user to the change of a single file.
+func WithNote(c Change, note string) Change {
+	c.note = note
+	return c
+}
+
+// NoteOf returns the remark from [WithNote], or "".
+func NoteOf(c Change) string { return c.note }
+
 // NewSingleFile starts a change without steps for the file blob. o says how to read the file; its releases and gates are
 // ignored. names has the file's kind and the names of its pods.
 func NewSingleFile(blob []byte, o kubelet.Options, names edits.File) *SingleFile {

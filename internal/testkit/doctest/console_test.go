@@ -27,7 +27,7 @@ var notRun = map[string]string{
 
 // mayRun are the beginnings of commands that a document may run: none of them
 // writes to the checkout.
-var mayRun = []string{"ckpt ", "go run ./cmd/ckpt ", "cat ", "cp -r examples/broken-node /tmp/node", "cd $(mktemp -d)", "echo ", "sed s", "stat "}
+var mayRun = []string{"ckpt ", "go run ./cmd/ckpt ", "cat ", "cmp ", "cp -r examples/broken-node /tmp/node", "cd $(mktemp -d)", "echo ", "sed s", "stat "}
 
 // command is one command of a console block with what it should print.
 type command struct {
@@ -105,10 +105,10 @@ func runConsole(t *testing.T, b block, used map[string]bool) {
 	if run == nil {
 		return
 	}
-	node := filepath.Join(t.TempDir(), "node")
+	tmp := t.TempDir() + "/"
 	// The exit code is that of the last command, which may well be a failure.
-	out, _ := shell(strings.ReplaceAll(script.String(), "/tmp/node", node))
-	out = strings.ReplaceAll(out, node, "/tmp/node")
+	out, _ := shell(strings.ReplaceAll(script.String(), "/tmp/", tmp))
+	out = strings.ReplaceAll(out, tmp, "/tmp/")
 	outputs := strings.Split(out, "\n"+mark+"\n")
 	if len(outputs) != len(run)+1 {
 		t.Fatalf("the shell stopped early and printed\n%s", out)

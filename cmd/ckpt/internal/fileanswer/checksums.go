@@ -28,6 +28,28 @@ func MatchingChecksums(v *kubelet.Verdict) string {
 	return words.Plural(len(v.Checksums), "the checksum matches", "both checksums match")
 }
 
+// StoredChecksums describes each checksum in a file: its value, its users if there are two checksums, and the Go type name
+// under which it is computed.
+func StoredChecksums(v *kubelet.Verdict) (texts []string) {
+	for _, c := range v.Checksums {
+		text := fmt.Sprint(c.Stored)
+		if !c.OK {
+			text = checksumValue(c)
+		}
+		if users := usersOfHalf(v, c); len(v.Checksums) > 1 && users != "" {
+			text += " for " + users
+		}
+		if coversStruct(c) {
+			text += ", under the Go type name " + c.TypeName
+		}
+		texts = append(texts, text)
+	}
+	return texts
+}
+
+// coversStruct reports whether the hashed text of c starts with the name of a struct.
+func coversStruct(c kubelet.Checksum) bool { return c.TypeName != "" && c.TypeName != "string" }
+
 const notChecked = "not checked, because the file cannot be decoded"
 
 // addChecksums describes the checksums that do not match. For a detailed question, it describes all of them, and
@@ -97,9 +119,13 @@ func (b *builder) usersOf(c kubelet.Checksum) string {
 		}
 		return Kubelets(b.readers.canDecode)
 	}
-	// The file has two checksums. The release that introduced its format checks the authoritative one, as do all later
-	// releases. Earlier releases check the other one.
-	first, before := firstWriter(&b.Verdict)
+	return usersOfHalf(&b.Verdict, c)
+}
+
+// usersOfHalf names the kubelets that check c, which is one of a file's two checksums. The release that introduced the format
+// checks the authoritative one, as do all later releases. Earlier releases check the other one.
+func usersOfHalf(v *kubelet.Verdict, c kubelet.Checksum) string {
+	first, before := firstWriter(v)
 	switch {
 	case first == "":
 		return ""
@@ -129,12 +155,11 @@ func firstWriter(v *kubelet.Verdict) (first, before string) {
 // readable in both directions. The result is "" if c covers no such type.
 func (b *builder) describeOldTypeName(c kubelet.Checksum) string {
 	isForOlderKubelets := !c.Authoritative
-	coversStruct := c.TypeName != "" && c.TypeName != "string"                        // the hashed text starts with the name of the struct
 	renamesTypes := b.Verdict.Kind == kubelet.CPU || b.Verdict.Kind == kubelet.Memory // only these managers do
 	switch {
 	case isForOlderKubelets: // only the CPU and memory managers write such a checksum, and it always covers a renamed struct
 		return c.TypeName + " (the old Go type name, kept so that older kubelets get the same checksum after a rollback)"
-	case coversStruct && renamesTypes:
+	case coversStruct(c) && renamesTypes:
 		return c.TypeName + " (the old Go type name that this format always uses in its checksum)"
 	}
 	return ""

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -23,7 +24,7 @@ type Readers struct {
 	// lose has the releases that start with the file, but lose something. They are in refuse if that frees the resources of
 	// running pods, and otherwise in accept. loseAll has those of them that lose all entries.
 	lose, loseAll []string
-	// acceptWithGates has the releases that accept the file only with other gates. The key is a phrase from [gateNames],
+	// acceptWithGates has the releases that accept the file only with other gates. The key is a phrase from [judgement.GateNames],
 	// such as "the feature gate A".
 	acceptWithGates map[string][]string
 	// ignore has the releases that ignore a part of the file, by the name of that part.
@@ -62,7 +63,7 @@ func ReadersOf(answers []kubelet.Answer) Readers {
 		// Only the smallest sets of gates are worth naming. The first usable answer of a release has such a set.
 		if fewest, found := fewestGates[a.Release]; !found || fewest == len(a.Gates) {
 			fewestGates[a.Release] = len(a.Gates)
-			gates := gateNames(a.Gates)
+			gates := judgement.GateNames(a.Gates)
 			r.acceptWithGates[gates] = append(r.acceptWithGates[gates], a.Release)
 		}
 	}
@@ -274,19 +275,6 @@ func Kubelets(releases []string) string {
 
 // ranges lists releases for a sentence, with consecutive ones joined, as in "1.30–1.33 and 1.37".
 func ranges(releases []string) string { return words.And(startup.ReleaseRanges(releases)...) }
-
-// gateNames names feature gates for a sentence, as in "the feature gate A". A gate that must be turned off has "off" after
-// its name.
-func gateNames(gates map[string]bool) string {
-	var names []string
-	for name, on := range sorted.All(gates) {
-		if !on {
-			name += " off"
-		}
-		names = append(names, name)
-	}
-	return words.Plural(len(names), "the feature gate ", "the feature gates ") + words.And(names...)
-}
 
 // isAllEntries reports whether path, the path of a field in a state file, names the map that has the entries of all pods.
 func isAllEntries(path string) bool { return path == "entries" || path == "allocationEntries" }

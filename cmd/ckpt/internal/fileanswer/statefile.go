@@ -14,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // describeStateFile answers for a state file of the kubelet. Of several faults it describes the most basic one. A
@@ -83,7 +84,12 @@ func (b *builder) describeDamaged() {
 		return
 	}
 	condition, cause := damageInWords(b.Verdict.Damage, whyUndecodable(b.File))
-	b.say(condition + b.consequence())
+	if b.isCopyOfIntactFiles() { // the reader of a ticket must not take the paste for the cause of an outage
+		files := words.Plural(len(b.Pasted), "an intact state file", "intact state files")
+		b.say("contains " + files + " as pasted or re-saved text; a kubelet would refuse this copy")
+	} else {
+		b.say(condition + b.consequence())
+	}
 	if d := b.Verdict.Damage; pipename.Is(b.Name) && d != nil && d.Reason == kubelet.DamageEmpty {
 		cause = "either the file is empty, or the command that should print it has failed"
 	}
@@ -92,6 +98,17 @@ func (b *builder) describeDamaged() {
 	}
 	b.addExcerpt()
 	b.adviseRepair(b.Release)
+}
+
+// isCopyOfIntactFiles reports whether the file is text with state files in it, all of whose checksums match. A file that a
+// kubelet uses is not a copy.
+func (b *builder) isCopyOfIntactFiles() bool {
+	for _, inner := range b.Pasted {
+		if !format.AllMatch(inner.Verdict.Checksums) {
+			return false
+		}
+	}
+	return len(b.Pasted) > 0 && !b.OnNode && !b.isInKubeletDir()
 }
 
 // whyUndecodable says why the damaged file f cannot be decoded, in the words of its first error if it has one.
@@ -355,7 +372,7 @@ func (b *builder) adviseConversion(gates string) {
 	release := newestFixable(refusing)
 	allAreTooOldForFix := len(refusing) > 0 && release == ""
 	refusal := remedy.RefusalOf(b.Fix)
-	conversionLoses := refusal != nil && refusal.LossyRelease != ""
+	conversionLoses := refusal != nil && (refusal.LossyRelease != "" || refusal.WayOut != nil) // a way out is a feature gate
 	switch {
 	case conversionLoses && gates != "":
 		b.adviseManual("start the kubelet with " + gates)

@@ -17,6 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/migrate"
 )
 
 // otherFileName maps each name of the pods' state file to the other: 1.33 renamed it, and no kubelet reads both.
@@ -85,7 +86,7 @@ func (o *migrateOptions) checkOtherFileIsOlder(f *migratedFile, otherPath, other
 	isRewrittenAlone := !o.isDir && !f.Same && f.code == exitGood
 	if isRewrittenAlone && otherMayBeCurrent {
 		const reason = "it lies beside this file and is not older: migrate the directory, which compares them"
-		f.Losses = append(f.Losses, loss{Path: otherName, Reason: reason})
+		f.Losses = append(f.Losses, migrate.Loss{Path: otherName, Reason: reason})
 	}
 }
 
@@ -133,7 +134,8 @@ func (f *migratedFile) markUnused(why string) {
 	f.Unused = why
 	f.Losses, f.Gaps, f.Differences = nil, nil, nil
 	f.Findings, f.Then = nil, nil
-	f.Error, f.code = "", exitGood
+	f.Error, f.fix, f.code = "", "", exitGood
+	f.betterGates, f.betterGatesKeepAll = nil, false
 }
 
 // markUnusedAndLost is like markUnused, but also records each non-empty field of the file as a loss.
@@ -142,11 +144,11 @@ func (f *migratedFile) markUnusedAndLost(why string) {
 	const whyLost = "the kubelet does not read this file"
 	fields, err := nonEmptyFields(f.source.Content)
 	if err != nil { // one loss without a path stands for the whole file
-		f.Losses = []loss{{Reason: whyLost}}
+		f.Losses = []migrate.Loss{{Reason: whyLost}}
 		return
 	}
 	for _, name := range fields {
-		f.Losses = append(f.Losses, loss{Path: name, Reason: whyLost})
+		f.Losses = append(f.Losses, migrate.Loss{Path: name, Reason: whyLost})
 	}
 }
 
@@ -186,9 +188,9 @@ func (f *migratedFile) keepOnlyResizeLosses(earlier []*migratedFile) {
 }
 
 // resizeLosses returns a loss for each value in which actuated_pods_state differs from allocated_pods_state.
-func resizeLosses(actuated, allocated *migratedFile) (losses []loss) {
+func resizeLosses(actuated, allocated *migratedFile) (losses []migrate.Loss) {
 	for _, c := range kubelet.Changes(actuated.source.Content, allocated.source.Content) {
-		losses = append(losses, loss{Path: c.Path, Reason: startup.AllocatedPods + " differs, and this file is not read"})
+		losses = append(losses, migrate.Loss{Path: c.Path, Reason: startup.AllocatedPods + " differs, and this file is not read"})
 	}
 	return losses
 }

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -20,8 +19,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
-// destination holds the flags that say where the deprecated repair, migrate and adopt write their result, and how they
-// report it.
+// destination holds the flags that say where migrate writes its result, and how it reports that. The deprecated repair
+// and adopt share them.
 type destination struct {
 	console
 	out                   string // the path of --output, or stdoutPath
@@ -32,11 +31,11 @@ func (o *destination) addFlags(cmd *cobra.Command) {
 	o.addColorFlag(cmd)
 	f := cmd.Flags()
 	f.BoolVar(&o.inPlace, "in-place", false, "replace files, and keep the old ones as FILE.ckpt-backup-TIME")
-	f.BoolVar(&o.dryRun, "dry-run", false, "only show what would change")
-	f.BoolVar(&o.json, "json", false, "report as JSON")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show what would change, but write nothing")
+	f.BoolVar(&o.json, "json", false, "print the answer as JSON")
 }
 
-// addFileFlags defines the flags of a deprecated command that rewrites the file at a PATH: --in-place, --dry-run,
+// addFileFlags defines the flags of a command that rewrites the file at a PATH: --in-place, --dry-run,
 // --json, --no-color, --show-secrets and --output.
 func (o *destination) addFileFlags(cmd *cobra.Command) {
 	o.addFlags(cmd)
@@ -97,7 +96,7 @@ func fileDescriptorName(path string) string {
 	return ""
 }
 
-// writeFiles writes the results of a deprecated command. With --in-place, it replaces each of the files. Otherwise
+// writeFiles writes the results of a command. With --in-place, it replaces each of the files. Otherwise
 // there is at most one file, and it goes to --output, which may be standard output, a kubelet's state file or any other
 // file. The elements of files are updated to say what was written and backed up.
 func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error {
@@ -124,7 +123,7 @@ func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error
 	return rewrite.WriteOutput(file)
 }
 
-// summary is the report of the deprecated repair, migrate or adopt. Scripts depend on its JSON fields.
+// summary is the report of migrate, repair or adopt. Scripts depend on its JSON fields.
 type summary interface{ writeText(*page.Page) }
 
 // printSummary prints s as text or JSON, on standard error if the resulting file went to standard output. It returns an
@@ -151,13 +150,6 @@ func (o *destination) printSummary(cmd *cobra.Command, s summary, code exitCode,
 		return &exitError{code, cause}
 	}
 	return exitWith(code)
-}
-
-// addChanges adds a row "PATH: OLD → NEW" for each change. An empty value is shown as "".
-func addChanges(rows *output.Rows, changes []kubelet.Change) {
-	for _, c := range changes {
-		rows.Add("change", c.Path+": "+cmp.Or(c.Old, `""`)+" → "+cmp.Or(c.New, `""`))
-	}
 }
 
 func addFindings(rows *output.Rows, label string, findings []kubelet.Finding) {

@@ -3,6 +3,7 @@ package command
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 
@@ -10,19 +11,19 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/sorted"
-	"github.com/kubeckpt/ckpt/migrate"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// migrateOptions are the flags of the deprecated ckpt migrate.
+// migrateOptions are the flags of ckpt migrate.
 type migrateOptions struct {
 	destination
 	fileFlags
-	//lint:ignore SA1019 The deprecated command forwards to it.
 	to        kubelet.Target // --kubelet or --format, with --gates
 	allowLoss bool
 
@@ -35,16 +36,35 @@ func newMigrate(env Env) *cobra.Command {
 	o.env = env
 	cmd := &cobra.Command{
 		Use:   "migrate [flags] (--kubelet RELEASE | --format FORMAT) PATH",
-		Short: "Write a state file, or all in a directory, as another kubelet does",
-		Args:  onePath,
-		RunE:  o.run,
+		Short: "Write a state file exactly as another kubelet release would",
+		Long: `migrate converts a state file to a newer or older format, and computes its
+checksums. The result has the bytes that the chosen kubelet would write.
+
+PATH is a state file, - for standard input, or a kubelet's directory. Say where
+to write with -o or --in-place. The files of a directory are migrated in place,
+and only if all of them can be converted.
+
+migrate refuses a corrupt file, and needs --allow-loss if data would be lost.
+It does not check the node, and never stops or starts a kubelet. To make only
+the changes that a node needs for another release, use ckpt fix --kubelet.
+
+Exit codes: 0 the files were migrated, or can be with --dry-run; 1 a file is
+bad or does not suit the release, or data would be lost; 2 wrong usage; 3 a file
+cannot be read, recognised or written, or its kubelet is running.`,
+		Example: `  ckpt migrate --kubelet 1.37 -o v3.json memory_manager_state
+  ckpt migrate --format memory/v1 -o v1.json v3.json
+  ckpt migrate --kubelet 1.35 --in-place cpu_manager_state
+  sudo ckpt migrate --kubelet 1.32 --dry-run /var/lib/kubelet`,
+		Args: onePath,
+		RunE: o.run,
 	}
 	o.addFileFlags(cmd)
 	o.fileFlags.addFlags(cmd)
 	f := cmd.Flags()
-	f.StringVar(&o.to.Release, "kubelet", "", "the `RELEASE` that should read the file, such as 1.35")
-	f.StringVar(&o.to.Format, "format", "", "the `FORMAT` to write, such as memory/v1")
-	f.BoolVar(&o.allowLoss, "allow-loss", false, "write even if something is lost")
+	f.StringVar(&o.to.Release, "kubelet", "", "write the file as this kubelet `RELEASE` does, such as 1.37")
+	f.StringVar(&o.to.Format, "format", "", "write this `FORMAT`, such as memory/v1; ckpt debug formats lists them")
+	f.BoolVar(&o.allowLoss, "allow-loss", false, "write the result even if data is lost")
+	f.Lookup("gates").Usage = "write the file as a kubelet with these feature `GATES` does, such as PodLevelResourceManagers=true"
 	return cmd
 }
 
@@ -83,16 +103,10 @@ func (o *migrateOptions) parseFlags(r *input.Reader, path string) error {
 func (o *migrateOptions) parseTarget() (err error) {
 	hasRelease, hasFormat := o.to.Release != "", o.to.Format != ""
 	if hasRelease == hasFormat {
-		return errors.New("want one of --kubelet RELEASE and --format FORMAT")
+		return errors.New("give either --kubelet RELEASE or --format FORMAT")
 	}
 	if hasFormat {
-		var writable []string // the formats that some release writes
-		for _, f := range kubelet.Formats() {
-			if len(f.Written) > 0 {
-				writable = append(writable, f.ID)
-			}
-		}
-		return checkValue("--format", o.to.Format, writable)
+		return checkValue("--format", o.to.Format, writableFormats())
 	}
 	o.to.Release, err = parseRelease(o.to.Release)
 	if err != nil {
@@ -102,11 +116,24 @@ func (o *migrateOptions) parseTarget() (err error) {
 	return nil
 }
 
-// run runs the deprecated migrate: it converts a file, or a directory's state files, and prints a summary. The files
+// writableFormats returns the formats that some release writes.
+func writableFormats() (ids []string) {
+	for _, f := range kubelet.Formats() {
+		if len(f.Written) > 0 {
+			ids = append(ids, f.ID)
+		}
+	}
+	return ids
+}
+
+// run converts a file, or a directory's state files, and prints a summary. The files
 // are written only if all of them can be converted, and either nothing is lost or --allow-loss is given.
 func (o *migrateOptions) run(cmd *cobra.Command, args []string) error {
 	path := args[0]
 	reader := new(rootFlag).newReader(cmd) // migrate has no --root
+	if o.out == "json" && !o.json {        // in other commands, -o chooses the format of the answer
+		printNote(cmd, `-o json names an output file called "json"; for an answer in JSON, use --json`)
+	}
 	if err := o.parseFlags(reader, path); err != nil {
 		return err
 	}
@@ -125,7 +152,11 @@ func (o *migrateOptions) run(cmd *cobra.Command, args []string) error {
 	if code == exitGood && slices.ContainsFunc(files, (*migratedFile).hasNewError) {
 		code = exitBad
 	}
-	return o.printSummary(cmd, &migrateSummary{SchemaVersion: 1, DryRun: o.dryRun, Files: files}, code, cause)
+	err = o.printSummary(cmd, &migrateSummary{SchemaVersion: 1, DryRun: o.dryRun, Files: files}, code, cause)
+	if note := o.noteOnNode(files); note != "" {
+		printNote(cmd, note)
+	}
+	return err
 }
 
 // convertAll converts the file at path, or each state file in that directory, in memory. The failure of a file is
@@ -134,7 +165,7 @@ func (o *migrateOptions) convertAll(reader *input.Reader, path string) (files []
 	for item := range reader.Expand([]string{path}) {
 		stateFile, isStateFile := stateFileAt(item.Name)
 		if o.isDir && !isStateFile { // for a directory without state files, Expand yields its other files, or an error
-			return nil, asUndecided(fmt.Errorf("%q has none of the files that a kubelet keeps", path))
+			return nil, asUndecided(fmt.Errorf("%q has no state files; name a file, or a kubelet's directory such as /var/lib/kubelet", path))
 		}
 		content, readErr := item.Load(nil)
 		f := o.convertFile(item.Name, content.Bytes, readErr)
@@ -179,9 +210,8 @@ func (o *migrateOptions) checkCanWrite(files []*migratedFile) (code exitCode, ca
 		if f.code != exitGood {
 			continue
 		}
-		losesData := len(f.Losses) > 0 || len(f.Gaps) > 0
-		if losesData && !o.allowLoss {
-			code, cause = exitBad, errors.New("something would be lost; --allow-loss writes all the same")
+		if f.losesData() && !o.allowLoss {
+			code, cause = exitBad, lossError(files)
 		}
 	}
 	return code, cause
@@ -230,7 +260,6 @@ func (o *migrateOptions) convertFile(path string, blob []byte, readErr error) *m
 	}
 	opts := optionsFor(path, blob, o.opts)
 	f.source = kubelet.Judge(blob, opts)
-	//lint:ignore SA1019 The deprecated command forwards to it.
 	migration, err := kubelet.Migrate(blob, o.to, opts)
 	if err != nil {
 		o.recordFailure(f, err)
@@ -249,7 +278,27 @@ func (o *migrateOptions) convertFile(path string, blob []byte, readErr error) *m
 	isInfo := func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityInfo }
 	f.Findings = slices.DeleteFunc(migration.Source.Findings, isInfo)
 	f.Then = migration.Findings
+	f.writerGates = migration.Gates
+	f.result = kubelet.Judge(f.new, kubelet.Options{Kind: f.Kind, Releases: []string{f.Release}})
+	if len(f.Losses) > 0 {
+		o.findBetterGates(f, opts)
+	}
 	return f
+}
+
+// findBetterGates tries the migration of f with each setting of the target's feature gates, and records the first that
+// loses least. opts are the options for reading the source.
+func (o *migrateOptions) findBetterGates(f *migratedFile, opts kubelet.Options) {
+	fewest := len(f.Losses)
+	for _, setting := range f.result.Kubelets { // the settings with fewer gates come first
+		to := kubelet.Target{Release: f.Release, Format: o.to.Format, Gates: map[string]bool{}}
+		maps.Copy(to.Gates, o.to.Gates)
+		maps.Copy(to.Gates, setting.Gates)
+		if m, err := kubelet.Migrate(f.old, to, opts); err == nil && len(m.Losses) < fewest {
+			fewest = len(m.Losses)
+			f.betterGates, f.betterGatesKeepAll = setting.Gates, fewest == 0 && len(m.Gaps) == 0
+		}
+	}
 }
 
 // recordFailure records in f the error err from kubelet.Migrate, and the exit code for it. The code is 1 if the file is
@@ -258,14 +307,16 @@ func (o *migrateOptions) convertFile(path string, blob []byte, readErr error) *m
 // One case is not a failure: the target release does not have this kind of state file at all. In a migration in place,
 // such a file is left as it is, and its content counts as lost.
 func (o *migrateOptions) recordFailure(f *migratedFile, err error) {
-	//lint:ignore SA1019 This is an error of Migrate.
 	_, targetHasNoFormat := errors.AsType[*kubelet.TargetError](err)
-	//lint:ignore SA1019 This is an error of Migrate.
 	_, sourceIsBroken := errors.AsType[*kubelet.BrokenError](err)
-	//lint:ignore SA1019 This is an error of Migrate.
 	_, isRefused := errors.AsType[*kubelet.RefusedError](err)
-	//lint:ignore SA1019 This is an error of Migrate.
 	_, needsContainers := errors.AsType[*kubelet.ContainersError](err)
+	if sourceIsBroken && f.source.Kind != kubelet.Unknown && format.IsCorruptOrDamaged(f.source.State) {
+		f.fix = "to repair the file first, run: ckpt fix " + termtext.ShellPath(f.File)
+		if pipename.Is(f.File) {
+			f.fix = "save the input as a file, and repair that file with ckpt fix"
+		}
+	}
 	_, isStateFile := stateFileAt(f.File)
 	targetIsRelease := o.to.Format == ""
 	releaseHasNoSuchFile := targetHasNoFormat && targetIsRelease && isStateFile
@@ -279,77 +330,5 @@ func (o *migrateOptions) recordFailure(f *migratedFile, err error) {
 		f.Error, f.code = err.Error()+`: give --containers, as "crictl ps -a -o json" prints them`, exitUndecided
 	default:
 		f.Error, f.code = err.Error(), exitUndecided
-	}
-}
-
-// migrateSummary is the report of ckpt migrate.
-type migrateSummary struct {
-	SchemaVersion int             `json:"schemaVersion"`
-	DryRun        bool            `json:"dryRun"`
-	Files         []*migratedFile `json:"files"`
-}
-
-// loss is something that a converted file lacks.
-//
-//lint:ignore SA1019 The deprecated command reports it.
-type loss = migrate.Loss
-
-// migratedFile is one file of ckpt migrate: its converted bytes, what the conversion loses, and whether it was written.
-type migratedFile struct {
-	File        string            `json:"file"` // the path of the source
-	Out         string            `json:"out"`  // the path to which the result is written
-	Kind        kubelet.Kind      `json:"kind"`
-	From        string            `json:"from"`    // the source's format
-	To          string            `json:"to"`      // the result's format
-	Release     string            `json:"release"` // the kubelet release that would write the result
-	Gates       []string          `json:"gates"`   // the feature gates that must be turned on for that release
-	Same        bool              `json:"same"`    // the result has the same bytes as the source
-	Losses      []loss            `json:"losses"`  // data of the source that the target does not get
-	Gaps        []loss            `json:"gaps"`    // values that the target needs and the source lacks
-	Differences []kubelet.Change  `json:"differences"`
-	Findings    []kubelet.Finding `json:"findings"` // the errors and warnings of the source
-	Then        []kubelet.Finding `json:"then"`     // the findings that only the result has
-	Verdict     kubelet.Outcome   `json:"verdict"`  // what the target does with the result
-	Written     bool              `json:"written"`
-	Backup      string            `json:"backup,omitempty"`
-	Restored    bool              `json:"restored,omitempty"` // the write was rolled back
-	Unused      string            `json:"unused,omitempty"`   // why the target does not read the file, which is then not written
-	Info        string            `json:"info,omitempty"`     // a note for the user
-	Error       string            `json:"error,omitempty"`
-
-	source   kubelet.Verdict
-	old, new []byte   // the source (nil if followRename has chosen a new file), and the result
-	code     exitCode // exitGood unless reading or converting the file has failed
-}
-
-// writeText says for each file whether and how it was converted. Rows below that list the findings before and after the
-// conversion, the changes and losses, and where the file and its backup were written.
-func (s *migrateSummary) writeText(p *page.Page) {
-	for _, f := range s.Files {
-		sentence := fmt.Sprintf(": %s → %s, as kubelet %s writes it", f.From, f.To, f.Release)
-		switch {
-		case f.Error != "":
-			sentence = " was not migrated: " + f.Error
-		case f.Unused != "":
-			sentence = " is left as it is: " + f.Unused
-		case f.Same:
-			sentence = fmt.Sprintf(": %s, just as kubelet %s writes it", f.To, f.Release)
-		}
-		var rows output.Rows
-		addFindings(&rows, "before", f.Findings)
-		addChanges(&rows, f.Differences)
-		for _, gap := range f.Gaps {
-			rows.Add("unknown", gap.Path+": "+gap.Reason)
-		}
-		for _, l := range f.Losses {
-			rows.Add("lost", l.Path+": "+l.Reason)
-		}
-		addFindings(&rows, "after", f.Then)
-		rows.Add("note", f.Info)
-		if f.Written && !f.Restored {
-			rows.Add("written", f.Out)
-		}
-		rows.Add("backup", f.Backup)
-		p.Answer(page.Strong, f.File+sentence+".", rows...)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
-// The deprecated commands write only while the kubelet is down, and never stop or start it.
-func TestDeprecatedBesideKubelet(t *testing.T) {
+// migrate, repair and adopt write only while the kubelet is down, and never stop or start it.
+func TestWriteBesideKubelet(t *testing.T) {
 	const file = dir + "cpu_manager_state"
 	for _, line := range effort.Few(1, []string{
 		"repair --in-place " + file,

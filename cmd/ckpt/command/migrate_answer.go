@@ -1,0 +1,163 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/judgement"
+	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
+	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+	"github.com/kubeckpt/ckpt/migrate"
+)
+
+// migrateSummary is the report of ckpt migrate.
+type migrateSummary struct {
+	SchemaVersion int             `json:"schemaVersion"`
+	DryRun        bool            `json:"dryRun"`
+	Files         []*migratedFile `json:"files"`
+}
+
+// migratedFile is one file of ckpt migrate: its converted bytes, what the conversion loses, and whether it was written.
+type migratedFile struct {
+	File        string            `json:"file"` // the path of the source
+	Out         string            `json:"out"`  // the path to which the result is written
+	Kind        kubelet.Kind      `json:"kind"`
+	From        string            `json:"from"`    // the source's format
+	To          string            `json:"to"`      // the result's format
+	Release     string            `json:"release"` // the kubelet release that would write the result
+	Gates       []string          `json:"gates"`   // the feature gates that must be turned on for that release
+	Same        bool              `json:"same"`    // the result has the same bytes as the source
+	Losses      []migrate.Loss    `json:"losses"`  // data of the source that the target does not get
+	Gaps        []migrate.Loss    `json:"gaps"`    // values that the target needs and the source lacks
+	Differences []kubelet.Change  `json:"differences"`
+	Findings    []kubelet.Finding `json:"findings"` // the errors and warnings of the source
+	Then        []kubelet.Finding `json:"then"`     // the findings that only the result has
+	Verdict     kubelet.Outcome   `json:"verdict"`  // what the target does with the result
+	Written     bool              `json:"written"`
+	Backup      string            `json:"backup,omitempty"`
+	Restored    bool              `json:"restored,omitempty"` // the write was rolled back
+	Unused      string            `json:"unused,omitempty"`   // why the target does not read the file, which is then not written
+	Info        string            `json:"info,omitempty"`     // a note for the user
+	Error       string            `json:"error,omitempty"`
+
+	source, result kubelet.Verdict
+	old, new       []byte   // the source (nil if followRename has chosen a new file), and the result
+	code           exitCode // exitGood unless reading or converting the file has failed
+	fix            string   // the step that repairs a broken source
+
+	writerGates        map[string]bool // the target's feature gates that differ from its defaults
+	betterGates        map[string]bool // further gates with which less would be lost, or nil
+	betterGatesKeepAll bool
+}
+
+func (f *migratedFile) losesData() bool { return len(f.Losses) > 0 || len(f.Gaps) > 0 }
+
+// writeText says for each file whether and how it was converted.
+func (s *migrateSummary) writeText(p *page.Page) {
+	for _, f := range s.Files {
+		writer := "as kubelet " + f.Release + " writes it"
+		if len(f.writerGates) > 0 {
+			writer += " with " + judgement.GateNames(f.writerGates)
+		}
+		var sentence string
+		var rows output.Rows
+		switch {
+		case f.Error != "":
+			sentence = " was not migrated: " + f.Error
+		case f.Unused != "":
+			sentence = " is left as it is: " + f.Unused
+		case f.Same:
+			sentence = fmt.Sprintf(" is already %s, %s", f.To, writer)
+			rows.Add("checksum", fileanswer.StoredChecksums(&f.result)...)
+		case !f.Written && !s.DryRun:
+			sentence = fmt.Sprintf(" was not migrated from %s to %s, %s", f.From, f.To, writer)
+		default:
+			sentence = fmt.Sprintf(": %s → %s, %s", f.From, f.To, writer)
+			rows.Add("old checksum", fileanswer.StoredChecksums(&f.source)...)
+			rows.Add("new checksum", fileanswer.StoredChecksums(&f.result)...)
+		}
+		addFindings(&rows, "before", f.Findings)
+		rows.Add("lost", describeLosses(f.Losses)...)
+		rows.Add("unknown", describeLosses(f.Gaps)...)
+		if len(f.Losses) == 0 { // otherwise the differences repeat the losses
+			rows.Add("change", words.Few(collections.MapSlice(f.Differences, edits.File{Kind: f.Kind}.Change))...)
+		}
+		addFindings(&rows, "after", f.Then)
+		rows.Add("fix", f.fix)
+		rows.Add("note", f.Info)
+		if f.Restored {
+			rows.Add("note", "this migration was undone, because another file could not be written")
+		} else if f.Written && f.Out != stdoutPath {
+			rows.Add("written", f.Out)
+		}
+		rows.Add("backup", f.Backup)
+		p.Answer(page.Strong, report.DisplayName(f.File)+sentence+".", rows...)
+	}
+}
+
+// describeLosses returns a line for each reason, with the first few fields that it applies to.
+func describeLosses(losses []migrate.Loss) (lines []string) {
+	paths := map[string][]string{}
+	for _, loss := range losses {
+		paths[loss.Reason] = append(paths[loss.Reason], loss.Path)
+	}
+	for reason, all := range sorted.All(paths) {
+		const maxNamed = 2 // a path often contains a UID
+		if len(all) > maxNamed {
+			all = append(all[:maxNamed], words.Count(len(all)-maxNamed, "more field", "more fields"))
+		}
+		lines = append(lines, words.And(all...)+": "+reason)
+	}
+	return words.Few(lines)
+}
+
+// lossError says how to go on after a loss has prevented the migration. Feature gates that avoid the loss come first.
+func lossError(files []*migratedFile) error {
+	gates, kept := map[string]bool{}, "the data"
+	for _, f := range files {
+		if !f.losesData() {
+			continue
+		}
+		maps.Copy(gates, f.betterGates)
+		if !f.betterGatesKeepAll {
+			kept = "some of the data"
+		}
+	}
+	lines := []string{"the migration would lose data"}
+	if len(gates) > 0 {
+		lines = append(lines, "to keep "+kept+", add "+judgement.GatesFlag(gates)+", and start the kubelet with the same gates")
+	}
+	return errors.New(strings.Join(append(lines, "to accept the loss, add --allow-loss"), "\n"))
+}
+
+// noteOnNode advises ckpt verify if one of the files was written where a kubelet may read it. Otherwise it returns "".
+func (o *migrateOptions) noteOnNode(files []*migratedFile) string {
+	for _, f := range files {
+		// A kubelet's directory can be anywhere, so the name of the file decides.
+		if _, isStateFile := rewrite.KubeletDir(f.Out); !isStateFile || !f.Written || f.Restored {
+			continue
+		}
+		verify := "ckpt verify"
+		if release := judgement.FixRelease(o.releases); release != "" {
+			verify += " --kubelet " + release
+		}
+		const note = "the node was not checked; before you start the kubelet, run"
+		if at, _, hasRoot := host.NodeOfFile(host.Options{}, f.Out); hasRoot && at.Root != "" {
+			return note + ": " + verify + " --root " + termtext.ShellWord(at.Root)
+		}
+		return note + " on the node: sudo " + verify
+	}
+	return ""
+}
