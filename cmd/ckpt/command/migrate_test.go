@@ -26,6 +26,11 @@ func TestMigrateWritesFilesOfRealKubelets(t *testing.T) {
 			if !isSameState || from.File == to.File || (from.Kind != "cpu" && from.Kind != "memory") {
 				continue
 			}
+			// A bug made kubelet 1.36 write a checksum that no kubelet accepts. ckpt does not imitate that bug.
+			const unreadable = "memory/1.36/static-pod-level-odd+PLRM.json"
+			if from.File == unreadable || to.File == unreadable {
+				continue
+			}
 			want := contentOf(t, recorded+to.File)
 			for _, w := range effort.Few(1, to.Writers) {
 				conversions[from.Kind]++
