@@ -237,7 +237,7 @@ func TestAdviceOnLogsEndsNoRunningPod(t *testing.T) {
 		}
 	}
 	for _, line := range []string{emptyState, denial, noDriver, rejection} {
-		_, answers[line] = runWithInput(line, "explain", "-")
+		_, answers[line] = runWithInput(line, "explain", "-", "--root", t.TempDir())
 	}
 	for subject, text := range answers {
 		for _, command := range endingCommand.FindAllString(text, -1) {

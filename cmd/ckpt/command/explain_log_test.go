@@ -36,7 +36,7 @@ func runWithInput(text string, args ...string) (code int, output string) {
 func TestLoginsInEventsAreMasked(t *testing.T) {
 	explain := func(text string) string {
 		const event = "10s Warning UnexpectedAdmissionError pod/db-0 Allocate failed due to rpc error: code = Unknown desc = "
-		_, out := runWithInput(event+"open "+text+" failed, which is unexpected\n", "explain", "-")
+		_, out := runWithInput(event+"open "+text+" failed, which is unexpected\n", "explain", "-", "--root", t.TempDir())
 		return out
 	}
 	for _, login := range []string{

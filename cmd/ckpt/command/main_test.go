@@ -24,6 +24,7 @@ func TestMain(m *testing.M) {
 	}
 	effort.RelaxGC()
 	effort.UseTmpfs()
+	effort.UseShortTempDir()
 	dir, err := os.MkdirTemp("", "situations")
 	if err != nil {
 		log.Fatal(err)

@@ -8,5 +8,6 @@ import (
 
 func TestMain(m *testing.M) {
 	effort.UseTmpfs()
+	effort.UseShortTempDir()
 	m.Run()
 }
