@@ -8,11 +8,11 @@ import (
 )
 
 // DecodeError is returned if a document is not JSON of its version's type. Its field Version names that version. Its field Err
-// has the decoder's error, which it wraps.
+// has the decoder's error. It has the methods Error and Unwrap.
 type DecodeError = chain.DecodeError
 
 // StepError is returned if the conversion to the next version fails. Its fields From and To name the two versions. Its field Err
-// has the error of the function that was passed to [Next], which it wraps.
+// has the error of the function that was passed to [Next]. It has the methods Error and Unwrap.
 type StepError = chain.StepError
 
 // UnknownVersionError is returned by [Version.Decode] for a version that is not in the chain and does not look newer.
