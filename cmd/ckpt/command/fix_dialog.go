@@ -33,6 +33,7 @@ import (
 func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error {
 	ctx := cmd.Context()
 	show := o.reportOptions()
+	job.Command = o.commandToRepeat(cmd, job)
 	prepareErr := job.Prepare(ctx)
 	if o.output == "text" { // the plan is shown even if it cannot be applied; prepareErr is printed at the end
 		if err := o.writePlan(cmd.OutOrStdout(), job, show); err != nil {
@@ -68,11 +69,12 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 // writePlan writes the steps of a prepared job, and their impact on running pods.
 func (o *fixOptions) writePlan(w io.Writer, job *repair.Job, show report.Options) error {
 	show.Asked.Release = strings.Join(o.releases, ",")
+	show.Asked.Impact = job.Impact()
 	if err := report.WritePlan(w, o.reportOfJob(job, nil /* jobErr */), show); err != nil {
 		return err
 	}
 	var rows output.Rows
-	rows.Add("impact", job.Impact()...)
+	rows.Add("impact", show.Asked.Impact...)
 	rows.Add("warning", job.Warnings()...)
 	rows.Add("note", job.WhyNoStart())
 	if fix := job.Plan.Assessment; fix != nil && len(o.paths) > 0 && job.Needed() { // the user may have edited a named file on purpose
@@ -114,7 +116,7 @@ func (o *fixOptions) confirm(cmd *cobra.Command, job *repair.Job, keyboard io.Re
 	}
 	out := cmd.OutOrStdout()
 	if keyboard == nil { // there is nobody to ask, as in a script
-		command := termtext.Sanitize(o.commandWithYes(cmd, job))
+		command := termtext.Sanitize(job.Command) + " --yes"
 		fmt.Fprintln(out, "Nothing has been changed yet. To make these changes, run:", command)
 		return false, nil
 	}
@@ -177,9 +179,12 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 				result.Files[i].Left = "left as it is, because --allow-loss is needed: " + strings.Join(impact, "; ")
 			}
 		}
+		show.Asked.Impact = job.Plan.RisksOfStart()
 		return report.WriteFixJSON(out, result, show)
 	}
-	if job.Applied.Replanned {
+	if job.Applied.Replanned && len(job.Plan.Files) == 0 {
+		printNote(cmd, "the node has changed, and no file needs a repair any more")
+	} else if job.Applied.Replanned {
 		printNote(cmd, "the node has changed, so ckpt made a new plan")
 		_ = o.writePlan(out, job, show) // the next write reports the error
 	}
@@ -200,6 +205,9 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 	}
 	if text := o.whyNothingChanged(job); jobErr == nil && text != "" {
 		fmt.Fprintln(out, text)
+	}
+	if jobErr == nil && job.LeavesHarmfulStart() {
+		fmt.Fprintln(out, "Do not start the kubelet yet, because its start could harm running pods. First follow the advice of ckpt verify.")
 	}
 	return nil
 }
@@ -346,7 +354,9 @@ func (o *fixOptions) logToJournal(job *repair.Job, jobErr error) {
 	f := o.reportOfJob(job, jobErr)
 	var text strings.Builder
 	// Writes to a strings.Builder cannot fail.
-	_ = o.writePlan(&text, job, report.Options{})
+	if !job.Applied.Replanned || len(job.Plan.Files) > 0 { // an empty plan would blame the start on a failure
+		_ = o.writePlan(&text, job, report.Options{})
+	}
 	_ = report.WriteFixed(&text, f, report.Options{})
 	_ = writeRows(&text, rowsToStart(job), report.Options{})
 	if f.Err != nil {
@@ -357,10 +367,10 @@ func (o *fixOptions) logToJournal(job *repair.Job, jobErr error) {
 	}
 }
 
-// commandWithYes returns the shell line that carries out the job without asking: the current command with --yes. It has no sudo
+// commandToRepeat returns the shell line that runs the job again: the current command without --yes. It has no sudo
 // for a copy that the user has read without it. If the command read a list of pods from standard input,
 // the line starts with a kubectl pipe that supplies it again.
-func (o *fixOptions) commandWithYes(cmd *cobra.Command, job *repair.Job) string {
+func (o *fixOptions) commandToRepeat(cmd *cobra.Command, job *repair.Job) string {
 	paths := o.paths
 	if o.nodeDir != "" {
 		paths = []string{o.nodeDir}
@@ -375,7 +385,7 @@ func (o *fixOptions) commandWithYes(cmd *cobra.Command, job *repair.Job) string 
 		snap = job.Plan.Assessment.Before.Snapshot
 	}
 	runsOnNode := snap != nil && !snap.IsBelowRoot() // kubectl can then use the kubelet's credentials
-	return assess.RepeatPodList(command, o.pods, snap, runsOnNode) + " --yes"
+	return assess.RepeatPodList(command, o.pods, snap, runsOnNode)
 }
 
 // commandWithSudo returns a shell line that repeats the current command with sudo, for the given paths. It has all

@@ -200,7 +200,7 @@ func TestAgain(t *testing.T) {
 	if err := cmd.ParseFlags([]string{"--allow-loss=false", "--yes=false", "--undo", "--config=", "--root=a; b", "--", "--allow-loss"}); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := (&fixOptions{paths: cmd.Flags().Args()}).commandWithYes(cmd, &repair.Job{}), "sudo ckpt fix --allow-loss=false --config '' --root 'a; b' --undo ./--allow-loss --yes"; got != want {
+	if got, want := (&fixOptions{paths: cmd.Flags().Args()}).commandToRepeat(cmd, &repair.Job{}), "sudo ckpt fix --allow-loss=false --config '' --root 'a; b' --undo ./--allow-loss"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

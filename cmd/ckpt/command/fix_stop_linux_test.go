@@ -280,3 +280,19 @@ func TestFixOutlastsTheCleanUpAfterADrain(t *testing.T) {
 		})
 	}
 }
+
+func TestCleanUpThatEndsTheFaultIsNoFailedStart(t *testing.T) {
+	n := newPodNode(t, podNeeds{pinned: true})
+	n.Pods, n.Others = nil, map[string]string{"sys/fs/cgroup/cgroup.controllers": "cpuset cpu memory", "sys/fs/cgroup/cgroup.procs": ""}
+	n.Config["reservedSystemCPUs"] = "0-2"
+	serviceNode(t, "active running", func(node *fakenode.Node) { *node = *n.Node })
+	listenAsKubelet(t, dir)
+	n.forgetDB(fakenode.CPUFile)
+	setContent(t, "cleaned", string(n.Files[fakenode.CPUFile]))
+	putScript(t, "on-stop", "rm "+dir+"*/kubelet.sock; mv cleaned "+dir+fakenode.CPUFile)
+	code, said := runWithInput("", "fix", "--yes", "--root", "host")
+	if code != exitGood || !strings.Contains(said, "no file needs a repair any more") || strings.Contains(said, "failed") {
+		t.Errorf("exit code %d, want 0 and no word of a failure:\n%s", code, said)
+	}
+	wantVerbs(t, "stop start")
+}

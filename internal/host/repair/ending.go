@@ -48,7 +48,7 @@ func (j *Job) Conclude(ctx context.Context, jobErr error) error {
 		j.Ending = Ending{Status: stopped, Steps: j.stepsToStart(ctx)}
 	case j.Needed() && j.Plan.Awaits.exist(): // a dry run, or there is no service to ask
 		j.Ending = Ending{Steps: j.stepsToStart(ctx)}
-	case j.Service == nil && j.Applied.Written && j.Plan.Outlook == WillHarm && !j.Plan.describesWholeNode():
+	case j.Service == nil && (j.Applied.Written || j.LeavesHarmfulStart()) && j.Plan.Outlook == WillHarm && !j.Plan.describesWholeNode():
 		j.Ending = Ending{Steps: j.stepsToStart(ctx)}
 	case j.Service == nil && j.Applied.Written && j.Plan.Outlook == WillRun && j.Plan.after != nil && j.Plan.after.Snapshot.Live:
 		j.Ending = Ending{Steps: []string{"start the kubelet"}}
@@ -71,6 +71,21 @@ func (j *Job) ConcludeWithoutPlan(ctx context.Context, r Request, files []string
 		return planErr
 	}
 	return j.Conclude(ctx, planErr)
+}
+
+// hasRepairedOnlyPart reports whether the user has asked about only some of a node's files, and these are good now.
+func (j *Job) hasRepairedOnlyPart() bool {
+	p := &j.Plan
+	isNarrow := p.Scope == NamedFiles || p.namesSeveralFiles || p.describesOneManager()
+	return isNarrow && j.filesAreInPlace() && j.Outcome(nil) != assess.Bad
+}
+
+// LeavesHarmfulStart reports whether a job for some files has succeeded, but the operator must not start the kubelet yet. The exit
+// code does not show that, because it is only about those files.
+func (j *Job) LeavesHarmfulStart() bool {
+	p := &j.Plan
+	isKubeletDown := !j.Steps.Start && (j.Steps.Stop || !p.kubeletRuns)
+	return j.hasRepairedOnlyPart() && p.Outlook == WillHarm && isKubeletDown && !j.AllowLoss && !j.hasAcceptedLoss()
 }
 
 // reportHasAdvice reports whether the output ends with a bad answer for the whole node, whose advice then leads to the start.
@@ -115,8 +130,9 @@ func (j *Job) stepsToStart(ctx context.Context) (steps []string) {
 	if !p.Awaits.exist() && p.Outlook == WillRun && j.filesAreInPlace() {
 		return append(steps, j.StartCommand())
 	}
-	hasWorked := j.Steps.stopsWorkingKubelet || (p.after != nil && p.after.Snapshot.Kubelet.Running)
-	return append(steps, "sudo ckpt verify"+p.ownFlags, assess.StartCondition(j.hasAcceptedLoss(), !hasWorked)+start)
+	hasWorked := j.Steps.stopsWorkingKubelet || p.kubeletRuns
+	staysUnknown := p.after != nil && p.after.Snapshot.FilesOnlyGap() != nil
+	return append(steps, "sudo ckpt verify"+p.ownFlags, assess.StartCondition(j.hasAcceptedLoss(), !hasWorked || staysUnknown)+start)
 }
 
 // hasAcceptedLoss reports whether the user has accepted a loss, in this run or an earlier one. ckpt verify then has no good answer

@@ -96,7 +96,7 @@ func (j *Job) passGate(steps Steps, phase Phase, interruptedRun *pending) (Steps
 			"run %s, and follow its advice first", p.after.VerifyCommand())
 	case stopsWorkingKubelet && j.missingFile != "":
 		err = fmt.Errorf("nothing was changed: the kubelet is running, and would not come back after a restart, because %s is missing\n"+
-			"put it back, and run ckpt fix again", j.missingFile)
+			"put it back, and repeat your ckpt command", j.missingFile)
 	case stopsWorkingKubelet && p.after != nil && p.after.MayCrash():
 		err = errors.New("nothing was changed: the kubelet is running, and may not survive a restart\n" +
 			"cause: with cgroupsPerQOS false, this kubelet crashes if actuated_pods_state lacks a running pod\n" +
@@ -119,7 +119,7 @@ func (p *Plan) runningInitError() error {
 	if p.after == nil || p.after.RunningInitWarning() == nil {
 		return nil
 	}
-	return fmt.Errorf("nothing was changed: %s\nwait until the app containers have started, and run ckpt fix again\n"+
+	return fmt.Errorf("nothing was changed: %s\nwait until the app containers have started, and repeat your ckpt command\n"+
 		"to restart the kubelet anyway, add --allow-loss", p.after.RunningInitWarning().Message)
 }
 

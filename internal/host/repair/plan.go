@@ -79,6 +79,8 @@ type Plan struct {
 	again func(context.Context) (Plan, error)
 	// onceStopped plans for the same snapshot as if the kubelet had been stopped. It is nil if no kubelet runs.
 	onceStopped func(context.Context) (Plan, error)
+	// kubeletRuns is set if a kubelet was running when the plan was made.
+	kubeletRuns bool
 	// unsettled is set if the kubelet may be in the middle of admitting or removing a pod.
 	unsettled bool
 	// recovery are the steps that ckpt verify advises for the installed kubelet and the current files.

@@ -128,6 +128,7 @@ func (p *Plan) setForecast(v views, after *assess.Result) {
 	p.Outlook = outlookOf(after)
 	p.Risks = after.Risks()
 	p.Awaits = v.changes
+	p.kubeletRuns = v.own.snap.Kubelet.Running
 	p.ownFlags = v.own.options.Flags
 	p.Live = snap.Running.HasRunningPods()
 	p.NoRuntime = snap.Gaps.Has(gap.Runtime)

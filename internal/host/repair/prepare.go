@@ -122,7 +122,7 @@ func checkConstraints(steps Steps, phase Phase, constraints Constraints) error {
 		return constraints.NoStop
 	}
 	if obstacle := constraints.NoStart; obstacle != nil && (steps.Start || phase.isUp()) {
-		return fmt.Errorf("nothing was changed: the kubelet cannot be restarted safely, because %s\nrun %s, and then run ckpt fix again",
+		return fmt.Errorf("nothing was changed: the kubelet cannot be restarted safely, because %s\nrun %s, and then repeat your ckpt command",
 			obstacle.Reason, obstacle.Remedy)
 	}
 	return nil

@@ -50,6 +50,8 @@ type Job struct {
 	AllowLoss bool
 	// DryRun is set if the caller only shows the prepared job, and does not apply it.
 	DryRun bool
+	// Command is the shell line that runs this job again.
+	Command string
 	// OwnNode is set by FindService if the plan is about the files of this machine's kubelet.
 	OwnNode bool
 
@@ -92,7 +94,7 @@ type Applied struct {
 }
 
 // ErrChanged means that the plan that the operator agreed to no longer fits the node.
-var ErrChanged = errors.New("the node has changed since the plan was made, so nothing was written\nrun ckpt fix again")
+var ErrChanged = errors.New("the node has changed since the plan was made, so nothing was written\nrepeat your ckpt command")
 
 // Needed reports whether a prepared job has anything to do.
 func (j *Job) Needed() bool {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -30,7 +31,7 @@ func (j *Job) startService(ctx context.Context) (err error) {
 	j.Progress("the kubelet to come up") // tells the user what the job is waiting for
 	if err := retry(func() error { return j.Service.Start(ctx, j.Steps.Dependents) }); err != nil {
 		err = fmt.Errorf("the kubelet could not be started: %w", err)
-		return &advisedError{err, "run ckpt fix again, or start the kubelet with: " + j.StartCommand()}
+		return &advisedError{err, "repeat your ckpt command, or start the kubelet with: " + j.StartCommand()}
 	}
 	j.Applied.Seen, err = j.waitUntilUp(ctx)
 	if err == nil {
@@ -93,8 +94,11 @@ func (j *Job) Impact() []string {
 	isUndoUnderPods := p.Scope == LastFix && len(p.Files) > 0 && p.Live
 	acceptsLaterStart := j.Steps.Down && j.AllowLoss
 	// The operator must learn of the risks even if the job only writes files, and leaves the start to someone else.
-	preparesStart := j.Needed() && (acceptsLaterStart || p.describesOneManager() || p.Outlook == WillHarm)
-	concernsStart := j.Steps.Stop || j.Steps.owesStart() || preparesStart || p.Refusal == RiskyRestart || isUndoUnderPods
+	preparesStart := j.Needed() && (acceptsLaterStart || p.describesOneManager())
+	// The risk may come from a file that the user has not named, so it remains after all work is done.
+	endangersPods := p.Outlook == WillHarm || slices.ContainsFunc(p.Risks, func(r assess.Risk) bool { return r.Kind == assess.AtAdmission })
+	leavesRisk := endangersPods && !p.Refused() && (j.Needed() || j.hasRepairedOnlyPart())
+	concernsStart := j.Steps.Stop || j.Steps.owesStart() || preparesStart || leavesRisk || p.Refusal == RiskyRestart || isUndoUnderPods
 	switch {
 	case p.describesWholeNode() && p.Outlook == WillFail && p.Refusal == RiskyRestart:
 		return []string{p.after.InOneLine()}
@@ -103,9 +107,20 @@ func (j *Job) Impact() []string {
 	case !concernsStart:
 		return assess.RiskTexts(p.fileRisks)
 	case p.Outlook == WillFail:
-		return append([]string{p.after.InOneLine()}, assess.RiskTexts(p.fileRisks)...)
+		return p.RisksOfStart()
 	}
 	return assess.RiskTexts(slices.DeleteFunc(slices.Concat(p.Risks, p.fileRisks), p.listsAsCost))
+}
+
+// RisksOfStart describes all that may go wrong when the kubelet starts with the planned files, whichever files the user has named.
+func (p *Plan) RisksOfStart() []string {
+	switch {
+	case p.after == nil: // the files have no node
+		return nil
+	case p.Outlook == WillFail:
+		return append([]string{p.after.InOneLine()}, assess.RiskTexts(p.fileRisks)...)
+	}
+	return assess.RiskTexts(slices.Concat(p.Risks, p.fileRisks))
 }
 
 // listsAsCost reports whether the risk comes from a change of p.Assessment, whose report names it already.
@@ -127,6 +142,10 @@ func (j *Job) Warnings() []string {
 
 // recoveryAdvice tells the operator how to bring back a kubelet that the job leaves down. steps may be empty.
 func (j *Job) recoveryAdvice(steps []string) string {
+	isResealed := func(f rewrite.File) bool { return f.Resealed }
+	if !j.Applied.Written && !j.Plan.Refused() && slices.ContainsFunc(j.Plan.Files, isResealed) {
+		steps = []string{j.Command} // the usual repair would discard the user's edit
+	}
 	if len(steps) == 0 {
 		return "run ckpt verify and follow its advice, then start the kubelet with: " + j.StartCommand()
 	}

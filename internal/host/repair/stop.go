@@ -87,8 +87,8 @@ func (j *Job) riskyStopError(now, stopped Plan) error {
 		text += "\ncause: " + strings.Join(fix.After.Main.Clauses, ", and ")
 	}
 	if now.unsettled {
-		return errors.New(text + "\npods are starting or stopping; wait until they have finished, and run ckpt fix again")
+		return errors.New(text + "\npods are starting or stopping; wait until they have finished, and repeat your ckpt command")
 	}
-	return fmt.Errorf("%s\nto go on, although the kubelet may then not start without a loss, run %s, and then ckpt fix again",
+	return fmt.Errorf("%s\nto go on, although the kubelet may then not start without a loss, run %s, and then repeat your ckpt command",
 		text, Systemctl("stop", j.Service.Name()))
 }

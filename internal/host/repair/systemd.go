@@ -115,7 +115,7 @@ func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
 	if s.manual != "" { // this distribution's kubelet must be stopped by hand, and s.manual says how
 		c.NoStop = fmt.Errorf("ckpt cannot stop %s safely\n%s", s.unit, s.manual)
 	} else if len(upholders) > 0 {
-		c.NoStop = fmt.Errorf("systemd would restart %s at once, because of Upholds= in %s\nrun %s, then run ckpt fix again, then run %s",
+		c.NoStop = fmt.Errorf("systemd would restart %s at once, because of Upholds= in %s\nrun %s, then repeat your ckpt command, then run %s",
 			s.unit, strings.Join(upholders, ", "), Systemctl("stop", upholders...), Systemctl("start", upholders...))
 	}
 	c.Dependents, err = activeDependents(ctx, s.unit)

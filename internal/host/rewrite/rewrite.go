@@ -257,7 +257,7 @@ func explainError(path string, err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, errChanged):
-		return fmt.Errorf("%q has changed since it was read; run ckpt fix again", path)
+		return fmt.Errorf("%q has changed since it was read; repeat your ckpt command", path)
 	case filestore.ValidateKey(filepath.Base(path)) != nil:
 		return fmt.Errorf("%q cannot be written, because ckpt does not support its name\n"+
 			"a name may contain only letters, digits, '-', '_' and '.', and must begin and end with a letter or digit", path)

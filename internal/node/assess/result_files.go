@@ -3,6 +3,7 @@ package assess
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -16,6 +17,9 @@ import (
 func AtNextStart(snap *node.Snapshot, o Options) (*Result, error) {
 	stopped := node.WithKubeletStopped(snap)
 	stopped.Kubelet.Outage = node.NoOutage
+	if stopped.Running != nil {
+		stopped.Running.Changed = time.Time{} // a recent write excuses mismatches too, so the risks of an edit would grow with its age
+	}
 	o.Brief = true
 	withoutRepair := func(startup.Input) *remedy.Plan { return nil }
 	return evaluate(stopped, o, withoutRepair)

@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -37,6 +38,9 @@ func RisksOfEdit(ofFile, ofNode *Result) []Risk {
 	risks := filter(ofNode.Risks(), func(r Risk) bool { return r.Kind == AtAdmission })
 	risks = append(risks, ofFile.Risks()...)
 	for _, m := range ofFile.Mismatches {
+		if m.Kind == holdings.Intruder { // the kubelet moves this container within the shared pool, so it loses nothing
+			continue
+		}
 		mismatch := Risk{Kind: LostAssignments, File: file, Pods: []string{m.Pod}, Text: ofFile.WithPodNames(m.Finding.Message)}
 		if !mismatch.isCoveredBy(risks) {
 			risks = append(risks, mismatch)
