@@ -198,7 +198,8 @@ type storedContainer struct {
 	// From format 2 on.
 	Starts int `json:"Starts,omitzero"`
 	// From format 4 on.
-	OOMScoreAdj int `json:"OOMScoreAdj,omitzero"`
+	OOMScoreAdj int  `json:"OOMScoreAdj,omitzero"`
+	Sandboxed   bool `json:"Sandboxed,omitzero"`
 }
 
 type storedDriver struct {

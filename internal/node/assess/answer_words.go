@@ -1,12 +1,14 @@
 package assess
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -226,11 +228,33 @@ func (an answerer) wordUnknown(g *gap.Gap) Wording {
 	case an.nodeShowsMore() && g.Part != gap.Model: // asking on the node cannot close a gap in ckpt's own model
 		w.Next = an.command.verifyOnNode()
 		w.Notes = []string{"on the node, ckpt can also see " + an.whatNodeAdds()}
+	case g.Part == gap.Pods && an.Node.Running != nil && an.Node.Gaps.Has(gap.Pods): // all pods were found, but not all containers
+		w.Next = an.stepForUnseenContainers()
+		w.Notes = []string{"a sandboxed runtime such as Kata is a possible cause, because its containers have no cgroups on the node"}
 	}
 	if an.Node.FilesOnlyGap() != nil && an.Node.AllFilesIntact() {
 		w.Notes = append(w.Notes, "the state files that were found are intact")
 	}
 	return w
+}
+
+// stepForUnseenContainers says how to go on if the containers of some Guaranteed pods could not be inspected.
+func (an answerer) stepForUnseenContainers() string {
+	if an.File != "" || an.Node.Only != "" { // whether a start is safe depends on the other files too
+		return "check the whole node: " + an.command.check(an.command.releaseFlag()).String()
+	}
+	e := an.evidence()
+	hasOtherDoubt := cmp.Or(e.possibleDeletionGap(), e.deviceFileGap(), e.admissionGap(), e.evictionGap()) != nil
+	recorded := an.Node.RecordedAssignments()
+	withoutMemory := recorded
+	withoutMemory.Memory = nil // an entry for memory would cover the pod, whatever the CPU file says
+	mayLackEntries := func(p running.Pod) bool {
+		return p.Unknown != "" && (!recorded.Covers(p.UID) || (an.settings().StaticCPU() && !withoutMemory.Covers(p.UID)))
+	}
+	if an.Node.Kubelet.Running || hasOtherDoubt || slices.ContainsFunc(an.Node.Running.Pods, mayLackEntries) {
+		return "check again in a minute, because the container may be starting or ending; " + adviceAfterNextStart(an.Node)
+	}
+	return "the state files list the pod, so start the kubelet, and then check again: " + an.command.verify()
 }
 
 // whatNodeAdds names the evidence that a copy lacks, and that its node has.

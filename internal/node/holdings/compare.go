@@ -196,7 +196,7 @@ func (c *comparison) compareSharedCPUs(pod string, ctr running.Container, needsE
 	intruded, victims := c.findIntrusion(pod, ctr.Name, runsOn)
 	mismatch := Mismatch{Pod: pod, Container: ctr.Name, Recorded: intruded, Observed: runsOn,
 		Victims: victims, Requested: uint64(requested)}
-	if victims != nil {
+	if victims != nil && !ctr.Sandboxed { // a sandboxed container shows only the shared pool from the time of its creation
 		c.addMismatch(Intruder, mismatch)
 	}
 	if needsEntries && requested > 0 {

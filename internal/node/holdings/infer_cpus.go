@@ -19,7 +19,7 @@ func (inf *Inferred) findSharedSets(guaranteed, others []running.Pod) {
 		for _, ctr := range pod.Containers {
 			// Asked is the container's CPU request if that is a whole number, and 0 otherwise.
 			mayBeExclusive := isGuaranteed && ctr.Asked != 0
-			if ctr.Runs && !mayBeExclusive && !inf.isKnownSharedSet(ctr.CPUs) {
+			if ctr.Runs && !ctr.Sandboxed && !mayBeExclusive && !inf.isKnownSharedSet(ctr.CPUs) {
 				inf.sharedSets = append(inf.sharedSets, ctr.CPUs)
 			}
 		}
@@ -52,6 +52,9 @@ func (inf *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr 
 				continue
 			}
 			a := Assignment{Pod: pod.UID, Container: ctr.Name, Runs: true, Source: "cgroup"}
+			if ctr.Sandboxed {
+				a.Source = "runtime record"
+			}
 			a.Memory = Blocks(ctr)
 			a.InFlux = inFlux(pod.UID, ctr)
 			switch {

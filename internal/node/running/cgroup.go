@@ -261,6 +261,7 @@ func (r *reader) readContainer(p *pod, dir, id string) {
 	r.inCgroup[id] = true
 	populated, err := r.isPopulated(dir)
 	if !populated && err == nil {
+		r.inEmptyCgroup[id] = p
 		return
 	}
 	p.Stopped = false

@@ -17,7 +17,8 @@ import (
 // Read returns the pods and containers of a node, from its cgroups and the runtime's records. It does not fail: the result says
 // what could not be read. If any pod may have been missed, the result has Incomplete set and lists no pods at all.
 func Read(src Source) Observation {
-	r := &reader{Source: src, foundByUID: map[string]*pod{}, inCgroup: map[string]bool{}, sets: map[string]cpuset.CPUSet{}}
+	r := &reader{Source: src, foundByUID: map[string]*pod{}, inCgroup: map[string]bool{}, inEmptyCgroup: map[string]*pod{},
+		sets: map[string]cpuset.CPUSet{}}
 	r.crioRecords = sync.OnceValue(func() map[containerKey]Container { return newestRecords(r.readCRIORecords()) })
 	// List the runtime's containers (tasks) before reading the cgroups. Otherwise a container that starts in between would look
 	// like a task without a cgroup.
@@ -36,6 +37,8 @@ func Read(src Source) Observation {
 	for _, t := range tasks {
 		if !r.inCgroup[t.id] {
 			r.checkTaskWithoutCgroup(t, podsWithDir)
+		} else if p := r.inEmptyCgroup[t.id]; p != nil && !p.Stopped {
+			r.addIfSandboxed(p, t)
 		}
 	}
 	if r.Incomplete != "" {
@@ -74,6 +77,8 @@ type reader struct {
 	sets       map[string]cpuset.CPUSet // the cache of readSet, by the text of the file
 	foundByUID map[string]*pod          // the pods of all QoS classes that were found so far
 	inCgroup   map[string]bool          // IDs of the containers whose cgroup was found
+	// inEmptyCgroup has the pod of each container whose cgroup has no process, by the container's ID.
+	inEmptyCgroup map[string]*pod
 	// reliedOnEmptyProcs is set once a cgroup has been considered empty only because its cgroup.procs lists no process.
 	reliedOnEmptyProcs bool
 	// crioRecords returns the newest record that CRI-O has of each container.
@@ -126,6 +131,21 @@ func (r *reader) listDir(dir string) ([]string, error) {
 func (r *reader) readText(file string) (string, error) {
 	blob, _, err := r.Files.Read(file)
 	return strings.TrimSpace(string(blob)), err
+}
+
+// addIfSandboxed adds a task whose own cgroup is empty to its live pod p, if the task runs in the pod's sandbox. gVisor
+// creates such cgroups. With runc, an empty cgroup means that the container has ended.
+func (r *reader) addIfSandboxed(p *pod, t task) {
+	shim, _ := r.readText(path.Join(t.store.dir, t.id, "shim-binary-path"))
+	if t.store == crioRunStore || strings.HasPrefix(path.Base(shim), "containerd-shim-runc-") { // CRI-O also lists ended containers
+		return
+	}
+	rec, err := r.readRecord(t.store.recordPath(t.id))
+	if err != nil || rec.sandbox || hasContainer(p.Containers, rec.Name) {
+		return
+	}
+	rec.Runs, rec.Sandboxed, rec.InitialCPUs = true, true, rec.CPUs
+	p.Containers = append(p.Containers, rec.Container)
 }
 
 // checkTaskWithoutCgroup handles a container that the runtime lists (a task), but whose cgroup was not found. Such a container

@@ -96,6 +96,9 @@ type Container struct {
 	Created time.Time // zero: unknown
 	// Runs is set if the container has a process. Otherwise it has ended, or waits to be restarted.
 	Runs bool
+	// Sandboxed is set if the container runs in the cgroup of its pod's sandbox, as with gVisor. CPUs are then those that it
+	// was created with.
+	Sandboxed bool
 	// Crashes is set if the container has ended and seems due to run again, unlike a completed init container.
 	Crashes bool
 	// Starts is how often it has been started, also before a reboot; 0: unknown. Without its logs,
