@@ -282,6 +282,9 @@ func (t *trial) chooseFix() bool {
 		if isSolved := findObstacle(t.search.obstacles(t.prepared), st.Problem) == nil; isSolved {
 			continue
 		}
+		if fix.AllowLoss && !st.untested && t.prepared.evicted && t.prepared.fixesWithoutLoss(st.Problem) {
+			fix = new(t.prepared.fixAction(st.Problem)) // a drain for another problem has made this change harmless
+		}
 		if t.fix == nil || fix.AllowLoss {
 			t.fix = fix
 		}

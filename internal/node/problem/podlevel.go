@@ -70,16 +70,22 @@ func (f *finder) dependsOnPodLevel(pod *inventory.Pod, containerName string) boo
 		return false
 	}
 	// Without pod-level resources, a static policy would have pinned the container already.
-	return pod.PodLevel != nil || guaranteedOnlyAtPodLevel || f.ranUnderStaticCPUPolicy(container.Observed)
+	return pod.PodLevel != nil || guaranteedOnlyAtPodLevel || f.ranInSharedPool(container.Observed)
 }
 
-// ranUnderStaticCPUPolicy reports whether the static policy has managed a container that has no exclusive CPUs. The
+// ranInSharedPool reports whether the static policy has put a container into the shared pool. The
 // policy's name in cpu_manager_state cannot show that, because ckpt fix changes the name before any kubelet has used it.
-func (f *finder) ranUnderStaticCPUPolicy(c running.Container) bool {
+func (f *finder) ranInSharedPool(c running.Container) bool {
+	pool := cpulist.Set(f.input.IntactCPUState().DefaultCPUSet)
+	// Before 1.33, exclusive CPUs show only by their number, and by the lack of the reserved CPUs, which never leave the pool.
+	alwaysInPool := pool.Intersection(cpulist.Set(f.results[0].ReservedCPUs))
+	if wasCreatedExclusive := c.NoQuota || (c.InitialCPUs.Size() == c.Asked && !alwaysInPool.IsSubsetOf(c.InitialCPUs)); wasCreatedExclusive {
+		return false
+	}
 	if !c.InitialCPUs.IsEmpty() { // the policy none creates containers without a cpuset
 		return true
 	}
 	// With cgroup v1, a container without a cpuset shows all CPUs.
 	isConfined := !c.CPUs.IsEmpty() && c.CPUs.Size() < len(f.input.Machine.Online())
-	return isConfined && c.CPUs.Equals(cpulist.Set(f.input.IntactCPUState().DefaultCPUSet))
+	return isConfined && c.CPUs.Equals(pool)
 }

@@ -39,7 +39,9 @@ func (p *planner) evidence() *startup.Input {
 	for name, c := range p.changes {
 		in.Files[name] = c.Old
 		for _, s := range c.Steps {
-			if !s.keepsContent() {
+			// With a list of pods, a complete rebuild of allocated_pods_state only repeats the specs and actuated_pods_state.
+			isFromSpecs := name == startup.AllocatedPods && s.Does == Rebuild && len(s.losers) == 0 && in.Specs.Listed
+			if !s.keepsContent() && !isFromSpecs {
 				break
 			}
 			in.Files[name] = s.newBytes
