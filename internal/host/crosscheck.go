@@ -52,13 +52,12 @@ func (ch crossChecker) checkRelease() {
 		return
 	}
 	all := startup.Releases()
-	age := "older"
-	sinceOldest := kubelet.Span{From: all[0]}
-	if sinceOldest.Has(ch.snap.Kubelet.Version) {
-		age = "newer"
+	age, next := "older", "to check an upgrade to a release that ckpt knows, add --kubelet "+all[0]
+	if ch.snap.Kubelet.IsTooNew() {
+		age, next = "newer", "upgrade ckpt to a version that knows kubelet "+ch.snap.Kubelet.Minor()+", and check again"
 	}
 	err := fmt.Errorf("the kubelet is %s than the releases that this ckpt knows (%s to %s)", age, all[0], all[len(all)-1])
-	ch.snap.Gaps.Add(gap.Model, ch.snap.Kubelet.Binary, err)
+	ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Model, Path: ch.snap.Kubelet.Binary, Err: err, Next: next})
 }
 
 // checkWindows adds a gap if both the configuration and the state file have the memory policy BestEffort, which only

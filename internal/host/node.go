@@ -190,8 +190,9 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.snap.ReservedCgroups = recordOrReplay(r, &r.facts.Cgroups, cgroupReader{r.snap, r.files, r.opts}.readReservedCgroups)
 	r.readAcceptedLosses()
 	r.readResealed()
-	r.snap.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, func() startup.PluginSockets {
-		return pluginFinder{r.snap, r.files}.findSockets(ctx)
+	r.snap.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, func() (found startup.PluginSockets) {
+		found, r.snap.SilentSockets = pluginFinder{r.snap, r.files}.findSockets(ctx)
+		return found
 	})
 	r.snap.Since = recordOrReplay(r, &r.facts.Since, r.changesSinceStart)
 	// That the kubelet has started with the node's own configuration says nothing about a configuration that the caller gives.

@@ -18,30 +18,33 @@ type pluginFinder struct {
 
 // findSockets reports whether the node has a device plugin. Most plugins have their socket in /var/lib/kubelet/device-plugins,
 // whatever the kubelet's --root-dir is. Others, such as those for SR-IOV and RDMA, use the registry for plugins of all kinds.
-func (f pluginFinder) findSockets(ctx context.Context) startup.PluginSockets {
+//
+// silent are the sockets that leave the result in doubt, because they do not answer.
+func (f pluginFinder) findSockets(ctx context.Context) (found startup.PluginSockets, silent []string) {
 	sockets, dead := f.listSockets(path.Dir(kubeletSocket))
 	isPlugin := func(socket string) bool { return socket != kubeletSocket }
 	if slices.ContainsFunc(sockets, isPlugin) {
-		return startup.SocketsFound
+		return startup.SocketsFound, nil
 	}
-	switch inRegistry := f.askRegistry(ctx); {
-	case inRegistry == startup.SocketsFound:
-		return inRegistry
-	case dead != nil, inRegistry == startup.SocketsUnknown && f.snap.Kubelet.Running:
-		return startup.SocketsSilent
-	case slices.Contains(sockets, kubeletSocket):
-		return inRegistry
+	hasPlugin, silentInRegistry := f.askRegistry(ctx)
+	silent = append(dead, silentInRegistry...)
+	switch {
+	case hasPlugin:
+		return startup.SocketsFound, nil
+	case silent != nil && f.snap.Kubelet.Running:
+		return startup.SocketsSilent, silent
+	case silent == nil && slices.Contains(sockets, kubeletSocket):
+		return startup.SocketsNone, nil
 	}
 	// Copies of a node often leave sockets out. If the kubelet's own socket were visible, those of the plugins would be too.
-	return startup.SocketsUnknown
+	return startup.SocketsUnknown, silent
 }
 
-// askRegistry asks the plugins in the kubelet's registry whether they are device plugins.
-func (f pluginFinder) askRegistry(ctx context.Context) startup.PluginSockets {
+// askRegistry asks the plugins in the kubelet's registry whether they are device plugins. silent are the sockets that do not say.
+func (f pluginFinder) askRegistry(ctx context.Context) (hasPlugin bool, silent []string) {
 	ctx, cancel := context.WithTimeout(ctx, registrationTimeout)
 	defer cancel()
 	drivers := f.files.listDir(path.Join(f.snap.Dir, "plugins"))
-	found := startup.SocketsNone
 	for _, socket := range slices.Concat(f.listSockets(registryDir(f.snap))) {
 		// Storage and DRA drivers have a directory in plugins. Most nodes have some, and need not wait for their answers.
 		if slices.ContainsFunc(drivers, func(driver string) bool { return isNamedAfter(socket, driver) }) {
@@ -49,14 +52,14 @@ func (f pluginFinder) askRegistry(ctx context.Context) startup.PluginSockets {
 		}
 		plugin, err := f.files.askPlugin(ctx, socket)
 		if plugin.kind == "DevicePlugin" {
-			return startup.SocketsFound
+			return true, nil
 		}
 		isNamedLikeDriver := strings.HasSuffix(socket, "-reg.sock")
 		if err != nil && !isNamedLikeDriver {
-			found = startup.SocketsUnknown
+			silent = append(silent, socket)
 		}
 	}
-	return found
+	return false, silent
 }
 
 // listSockets returns the paths of the sockets in a directory. While the kubelet runs, a socket that refuses connections

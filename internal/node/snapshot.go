@@ -49,6 +49,8 @@ type Snapshot struct {
 	StrayPods bool
 	// PodsInFlux is set if a container that was being created or removed may have left a gap in the evidence on pods.
 	PodsInFlux bool
+	// SilentSockets are the sockets of possible device plugins that do not answer. ckpt collect does not record them.
+	SilentSockets []string
 	// Live is set if the node has /proc/self, which a running system has and most copies lack. SOS is set for an sos report.
 	// Both can be set.
 	Live, SOS bool
@@ -102,6 +104,12 @@ const (
 	// Absent means that pods are running without a kubelet, and systemd cannot be asked why.
 	Absent Outage = "absent"
 )
+
+// IsTooNew reports whether the kubelet is newer than all releases that ckpt can simulate.
+func (k Kubelet) IsTooNew() bool {
+	sinceOldest := kubelet.Span{From: startup.Releases()[0]}
+	return k.Version != "" && k.Release == "" && sinceOldest.Has(k.Version)
+}
 
 // Minor returns the release of Version, such as "1.39", whether or not it can be simulated. Without a valid Version it
 // returns Release.

@@ -147,3 +147,19 @@ func TestWhichSocketsAreDevicePlugins(t *testing.T) {
 		}
 	}
 }
+
+// No kubelet removes a socket from the registry, so a drain would not end this doubt.
+func TestLeftoverSocketIsNamed(t *testing.T) {
+	const socket = "/var/lib/kubelet/plugins_registry/old.sock"
+	n := newPodNode(t, podNeeds{extended: oneGPU})
+	n.kubeletRuns = true
+	delete(n.Others, gpuSocket)
+	waysToLoseDeviceFile["blank"](n)
+	root := n.write(false)[1]
+	listenAt(t, root+socket).Close()
+	says(t, "verify --root "+root, exitUndecided, socket, "delete that socket")
+	if err := os.Remove(root + socket); err != nil {
+		t.Fatal(err)
+	}
+	says(t, "verify --root "+root, exitGood)
+}

@@ -103,7 +103,7 @@ func TestDistributions(t *testing.T) {
 		"k3s passes them on":                {[]nodeChange{onRancher("k3s", "alsologtostderr=true")}, "", 1, "--alsologtostderr is unknown"},
 		"k3s may drop an item":              {[]nodeChange{onRancher("k3s", "protect-kernel-defaults", "v=2")}, "", 3, "may drop the next item"},
 		"k3s with a bare last item":         {[]nodeChange{onRancher("k3s", "protect-kernel-defaults")}, "", 0, keeps},
-		"OpenShift 4.23, strict":            {[]nodeChange{onOpenShift, strict, withoutReservedCPUs}, "--kubelet 1.36", 1, "refuses its own cpu_manager_state"},
+		"OpenShift 4.23, strict":            {[]nodeChange{onOpenShift, strict, withoutReservedCPUs}, "--kubelet 1.36", 1, "will not start: with strict-cpu-reservation"},
 		"OpenShift after its fix":           {[]nodeChange{onOpenShift, strict, withoutReservedCPUs}, "", 0, keeps},
 		"OpenShift 4.18, marker":            {[]nodeChange{withoutState, onOpenShift, uncore, alignsLLC}, "--kubelet 1.31", 0, "will start"},
 		"OpenShift 4.20, no marker":         {[]nodeChange{withoutState, onOpenShift, uncore}, "--kubelet 1.33", 1, "needs feature gate"},

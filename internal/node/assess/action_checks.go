@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
@@ -13,15 +14,20 @@ import (
 // but a drain can fail, and an edit can be mistyped.
 
 // StartCondition returns the words before a start that follows a check. If the procedure accepts a loss, the check has a bad
-// answer even if all goes well. Some nodes never get a good answer, so a kubelet that was already down does not wait for one.
-func StartCondition(acceptsLoss, wasDown bool) string {
+// answer even if all goes well. acceptsUnknown is for a node that never gets a good answer, and for a kubelet that was already down.
+func StartCondition(acceptsLoss, acceptsUnknown bool) string {
 	switch {
 	case acceptsLoss:
 		return "if the answer names no other problem, "
-	case wasDown:
+	case acceptsUnknown:
 		return "unless the answer is bad (exit code 1), "
 	}
 	return "if the answer is good (exit code 0), "
+}
+
+// neverGetsGoodAnswer reports whether ckpt cannot simulate this kubelet even on its node, as for a release that it does not know.
+func (s *Scenario) neverGetsGoodAnswer() bool {
+	return s.Node.Gaps.Has(gap.Model) || (s.Node.Gaps.Has(gap.Config) && s.Node.Live && !s.lacksLiveEvidence())
 }
 
 // A startGuard puts a check before the starts of the kubelet in a procedure.
@@ -80,9 +86,10 @@ func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action
 	}
 	hasWorkedSince := slices.ContainsFunc(earlier, func(a Action) bool { return a.Kind == Drain })
 	wasDown := start.preparesDrain() || (g.isDown && !hasWorkedSince)
+	acceptsUnknown := wasDown || g.neverGetsGoodAnswer()
 	acceptsLoss := g.acceptsLoss && !start.preparesDrain()
-	start.Text = StartCondition(acceptsLoss, wasDown) + start.Text
-	if last.Kind == RunFix && wasDown && !acceptsLoss { // a failed write has the exit code of an unknown answer
+	start.Text = StartCondition(acceptsLoss, acceptsUnknown) + start.Text
+	if last.Kind == RunFix && acceptsUnknown && !acceptsLoss { // a failed write has the exit code of an unknown answer
 		start.Text += "; do not start it if ckpt fix could not write the files"
 	}
 	return append(steps, start)

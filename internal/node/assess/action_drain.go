@@ -118,6 +118,9 @@ func (ev evictor) drain() Action {
 	drain.Pods = ev.podsOf(withoutController)
 	drain.cost = ev.costOfDraining(withoutController)
 	drain.note = "if the drain or a ckpt command fails, do not go on with the remaining steps"
+	if ev.neverGetsGoodAnswer() {
+		drain.note = "if the drain fails, do not go on with the remaining steps; ckpt verify never exits 0 for this kubelet"
+	}
 	if !ev.Planned && !ev.Node.Kubelet.Running { // a copy of the files does not show whether the kubelet works
 		drain.Text = "only if the node is Ready: " + drain.Run
 	}

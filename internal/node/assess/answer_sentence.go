@@ -237,10 +237,9 @@ func summaryOf(reasons []Problem) string {
 	if !reasons[0].Stops {
 		return "pods are at risk for " + words.Count(len(reasons), "reason", "reasons")
 	}
-	// Ignored pod-level CPUs have the same finding as changed CPUs, although the machine is as before.
-	ignoresCPUs := slices.ContainsFunc(reasons, func(p Problem) bool { return p.Cause == problem.CPUsIgnored })
+	hasOtherCause := slices.ContainsFunc(reasons, func(p Problem) bool { return p.machineIsUnchanged })
 	switch {
-	case areAll(reasons, finding.CPUsChanged, finding.MemoryChanged) && !ignoresCPUs:
+	case areAll(reasons, finding.CPUsChanged, finding.MemoryChanged) && !hasOtherCause:
 		return "the machine has changed"
 	case areAll(reasons, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory):
 		return "its state files were written for other settings"
@@ -280,8 +279,7 @@ func areAllDamagedFiles(problems []Problem) bool {
 func subjectOf(p Problem) string {
 	isAboutStateFile := kubelet.KindOfName(p.File) != ""
 	switch {
-	case p.Cause == problem.CPUsIgnored:
-		// This has the code CPUsChanged, but the machine has not changed: the file has pod-level CPUs that the kubelet ignores.
+	case p.machineIsUnchanged:
 		return "its state files"
 	case isOneOf(p.Problem, finding.CPUsChanged, finding.MemoryChanged, finding.NoCPUs):
 		return "the machine"

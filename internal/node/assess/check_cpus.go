@@ -74,7 +74,7 @@ func (ch changedCPUsCheck) describeGoneCPUs(p problem.Problem) Problem {
 func (ch changedCPUsCheck) describeIgnoredPodCPUs(p problem.Problem) Problem {
 	const gate = kubelet.GatePodLevelResourceManagers
 	headline := p.File + " has pod-level CPUs, which this kubelet cannot read"
-	d := Problem{headline: headline, cause: podsHave(ch.Node, p.Pods, "pod-level CPUs")}
+	d := Problem{headline: headline, cause: podsHave(ch.Node, p.Pods, "pod-level CPUs"), machineIsUnchanged: true}
 	if ch.gateTurnedOff(gate) {
 		d.headline = "feature gate " + gate + " was turned off"
 	}
@@ -108,7 +108,7 @@ func (ch changedCPUsCheck) refusesOwnFile(p problem.Problem) bool {
 }
 
 func describeOpenShiftRefusal(p problem.Problem) Problem {
-	return Problem{headline: "with strict-cpu-reservation, OpenShift's kubelet refuses its own " + p.File,
+	return Problem{headline: "with strict-cpu-reservation, OpenShift's kubelet refuses its own " + p.File, machineIsUnchanged: true,
 		cause: "this kubelet leaves the reserved " + cpusPhrase(p.CPUs) + " out of the file, and then refuses the file as incomplete",
 		note:  note{text: "with this option, the kubelet starts only if the file does not exist, as after a boot"}}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -131,7 +132,13 @@ func (e evidence) deviceFileGap() *gap.Gap {
 		return nil
 	}
 	next := putBackText(file) + "; otherwise " + e.adviceWithoutBackup()
-	if mayHavePlugin && e.nodeShowsMore() {
+	switch silent := e.Node.SilentSockets; {
+	case mayHavePlugin && e.nodeShowsMore():
+		next = e.command.verifyOnNode()
+	case silent != nil:
+		next = "nothing answers at " + termtext.ShellPath(silent[0]) + ". If its plugin was removed for good, delete that socket and check again. " +
+			"If the plugin is still installed, " + next
+	case in.PluginSockets == startup.SocketsSilent: // an archive does not name the socket
 		next = e.command.verifyOnNode()
 	}
 	return &gap.Gap{Part: gap.Pods, Err: errors.New(why), Next: next}

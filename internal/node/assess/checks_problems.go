@@ -23,6 +23,8 @@ type Problem struct {
 	aboutPods bool
 	// causeIsGeneral is set if the cause is a general explanation, which is printed only if the node has no other problem.
 	causeIsGeneral bool
+	// machineIsUnchanged is set if the problem has the finding of changed CPUs, although the machine is as before.
+	machineIsUnchanged bool
 	// losers are the pods that ckpt fix takes something from.
 	losers []startup.Holder
 	// gates are the problems of the feature gates that the headline is about.

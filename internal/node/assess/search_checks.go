@@ -1,6 +1,10 @@
 package assess
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+)
 
 // addChecks guards the starts in the solution for the plan t, and in the actions of each of its problems.
 func (out *solution) addChecks(t *trial) {
@@ -10,6 +14,11 @@ func (out *solution) addChecks(t *trial) {
 		isDown:       !unchanged.Node.Kubelet.Running && (!unchanged.Planned || out.stop != nil),
 		acceptsLoss:  slices.ContainsFunc(t.steps, func(st step) bool { return st.letsLossHappen || st.deletesNeededFile() }),
 		needsPodList: slices.ContainsFunc(out.actions, Action.isCheck),
+	}
+	// If ckpt fix cannot replace a damaged file after a drain, the answer stays bad until the kubelet has written a new one.
+	staysBad := func(p problem.Problem) bool { return !p.Stops && !t.fixed.fixesWithoutLoss(p) }
+	if unchanged.neverGetsGoodAnswer() && slices.ContainsFunc(decisiveProblems(t.fixed.problems()), staysBad) {
+		guard.acceptsLoss = true
 	}
 	out.actions = guard.guarded(t.withFixAfterEviction(out.actions, guard.needsPodList))
 	for i := range out.problems {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
@@ -59,7 +60,19 @@ func (x *search) solve() solution {
 	out.costs = append(out.costs, best.costsOnReturn...)
 	out.addNoteOnAvoidingDrain(best)
 	out.addRunningInit(best)
+	out.adviseNewerCkpt(x.node.Node)
 	return out
+}
+
+// adviseNewerCkpt puts an upgrade of ckpt before steps that may affect pods, if the kubelet is too new for this ckpt.
+func (out *solution) adviseNewerCkpt(n *node.Snapshot) {
+	mayAffectPods := func(a Action) bool { return !a.isFix() || a.AllowLoss }
+	if !n.Kubelet.IsTooNew() || len(n.Releases) > 0 || !slices.ContainsFunc(out.actions, mayAffectPods) {
+		return
+	}
+	upgrade := Action{Kind: Manual, Text: "upgrade ckpt and check again, because a newer ckpt may find a safer repair. " +
+		"Take the next steps only if no version of ckpt knows kubelet " + n.Kubelet.Minor()}
+	out.actions = slices.Insert(out.actions, 0, upgrade)
 }
 
 // addRunningInit adds the warning about init containers that the start after the plan t may end. A node whose kubelet does not
@@ -278,9 +291,13 @@ func wordHiddenHarm(d Problem, unchangedNode checker) Problem {
 func (t *trial) wordHiddenStop(d Problem, stopsNow bool) Problem {
 	// t.met are all problems that the plan has come across.
 	followsFromOther := slices.ContainsFunc(t.met, func(o obstacle) bool { return d.FollowsFrom(o.Problem) })
+	first := findFirst(t.met, func(o obstacle) bool { return o.Stops && o.File == d.File && slices.Equal(o.CPUs, d.CPUs) })
+	isAboutSameCPUs := len(d.CPUs) > 0 && first != nil && idOf(first.Problem) != idOf(d.Problem)
 	withoutWording := Problem{Problem: d.Problem}
 	switch {
 	case followsFromOther: // the wording of that other problem explains this one too
+		d = withoutWording
+	case isAboutSameCPUs: // after an edit, the kubelet objects to the same CPUs in other words
 		d = withoutWording
 	case d.File == "": // it is not in a state file, so the plan's own edits of the configuration may have caused it
 		d = withoutWording
