@@ -84,7 +84,9 @@ func TestVerifyOnItsNode(t *testing.T) {
 // All commands read a state file again that may be half of a change: who reads it
 // knows the CPUs of the node.
 func TestReaderKnowsHalfOfAChange(t *testing.T) {
-	r := (&rootFlag{root: smallNode(t, "")}).newReader(&cobra.Command{})
+	cmd := &cobra.Command{}
+	cmd.SetContext(t.Context())
+	r := (&rootFlag{root: smallNode(t, "")}).newReader(cmd)
 	for content, want := range map[string]bool{
 		leftHalf: true,
 		`{"policyName":"static","defaultCpuSet":"0-1","checksum":123}`:   false,

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
@@ -23,11 +22,6 @@ func StartCondition(acceptsLoss, acceptsUnknown bool) string {
 		return "unless the answer is bad (exit code 1), "
 	}
 	return "if the answer is good (exit code 0), "
-}
-
-// neverGetsGoodAnswer reports whether ckpt cannot simulate this kubelet even on its node, as for a release that it does not know.
-func (s *Scenario) neverGetsGoodAnswer() bool {
-	return s.Node.Gaps.Has(gap.Model) || (s.Node.Gaps.Has(gap.Config) && s.Node.Live && !s.lacksLiveEvidence())
 }
 
 // A startGuard puts a check before the starts of the kubelet in a procedure.

@@ -139,7 +139,7 @@ func (e evidence) deviceFileGap() *gap.Gap {
 		next = "nothing answers at " + termtext.ShellPath(silent[0]) + ". If its plugin was removed for good, delete that socket and check again. " +
 			"If the plugin is still installed, " + next
 	case in.PluginSockets == startup.SocketsSilent: // an archive does not name the socket
-		next = e.command.verifyOnNode()
+		next = "a socket does not answer, and ckpt verify on the node names it. If its plugin is still installed, " + next
 	}
 	return &gap.Gap{Part: gap.Pods, Err: errors.New(why), Next: next}
 }

@@ -1,5 +1,7 @@
 package assess
 
+import "github.com/kubeckpt/ckpt/internal/node/gap"
+
 // A place is where a command has to run.
 type place int
 
@@ -39,4 +41,9 @@ func (s *Scenario) whereToStep(p place) string {
 		return ""
 	}
 	return s.where(p)
+}
+
+// neverGetsGoodAnswer reports whether ckpt cannot simulate this kubelet even on its node, as for a release that it does not know.
+func (s *Scenario) neverGetsGoodAnswer() bool {
+	return s.Node.Gaps.Has(gap.Model) || (s.Node.Gaps.Has(gap.Config) && s.Node.Live && !s.lacksLiveEvidence())
 }

@@ -297,7 +297,7 @@ func (t *trial) wordHiddenStop(d Problem, stopsNow bool) Problem {
 	switch {
 	case followsFromOther: // the wording of that other problem explains this one too
 		d = withoutWording
-	case isAboutSameCPUs: // after an edit, the kubelet objects to the same CPUs in other words
+	case stopsNow && isAboutSameCPUs: // after an edit, the kubelet objects to the same CPUs in other words
 		d = withoutWording
 	case d.File == "": // it is not in a state file, so the plan's own edits of the configuration may have caused it
 		d = withoutWording
