@@ -38,15 +38,13 @@ func TestListOfPodsComesBeforeADrain(t *testing.T) {
 }
 
 func TestMovedContainerShowsNoPodLevelResources(t *testing.T) {
-	for _, quota := range []string{"-1", "200000"} { // from 1.33 on, and before
-		n := newPodNode(t, podNeeds{pinned: true})
-		n.Config["memoryManagerPolicy"], n.Files[fakenode.MemoryFile] = "None", n.Recorded("memory/1.37/created-at-start-None")
-		moved := strings.NewReplacer("2-3\n", "4-7\n", `"mems":"0"`, `"quota":`+quota)
-		for name, text := range n.Others {
-			n.Others[name] = moved.Replace(text)
-		}
-		n.Files[fakenode.CPUFile] = []byte{}
-		says(t, "verify"+n.flags(), exitBad, "runs on CPUs 4-7")
-		saysNot(t, "verify"+n.flags(), "pod-level")
+	n := newPodNode(t, podNeeds{pinned: true})
+	n.Config["memoryManagerPolicy"], n.Files[fakenode.MemoryFile] = "None", n.Recorded("memory/1.37/created-at-start-None")
+	moved := strings.NewReplacer("2-3\n", "4-7\n", `"mems":"0"`, `"quota":-1`)
+	for name, text := range n.Others {
+		n.Others[name] = moved.Replace(text)
 	}
+	n.Files[fakenode.CPUFile] = []byte{}
+	says(t, "verify"+n.flags(), exitBad, "runs on CPUs 4-7")
+	saysNot(t, "verify"+n.flags(), "pod-level")
 }

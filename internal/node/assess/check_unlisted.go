@@ -175,7 +175,8 @@ func (ch unlistedPodsCheck) askForCopy(p problem.Problem) candidate {
 		when = "skip that step, and do this after the others"
 	}
 	switch {
-	case ch.Node.Kubelet.Running && ch.prefersPodListToDrain(p):
+	case ch.Node.Kubelet.Running && p.File == startup.AllocatedPods && ch.mayAskForPodListFirst():
+		// The loss of this file matters only if a resize is pending. That is rare, and the list shows it.
 		when = "check again with the list of pods, and follow the new advice"
 		withoutCopy = []Action{ch.command.verifyAt(atFiles).step().withPodList()}
 	case ch.Node.Kubelet.Running && ch.evict.drainMayHelp(p.Pods):

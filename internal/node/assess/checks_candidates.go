@@ -45,22 +45,19 @@ func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []ca
 	if !ch.isLossUnavoidable(p) {
 		harmlessFix = []candidate{fix}
 	}
-	if len(edits) == 0 && ch.prefersPodListToDrain(p) { // the search would rank any edit above a fix that may be lossy
+	if len(edits) == 0 && p.File != "" && ch.mayAskForPodListFirst() { // the search would rank any edit above a fix that may be lossy
 		// Without a drain, the search chooses ckpt fix --allow-loss, and adviseFix turns that into ckpt fix --pods. That command
 		// advises the drain if the list does not avoid the loss.
-		return slices.Concat(harmlessFix, ch.lossCandidates(p))
+		if c := ch.repairOf(p); c != nil && ch.evidence().specsMayAvoidLoss([]remedy.Change{*c}) {
+			return slices.Concat(harmlessFix, ch.lossCandidates(p))
+		}
 	}
 	return slices.Concat(harmlessFix, edits, ch.evict.candidates(ch.podsAtRisk(p)), ch.lossCandidates(p))
 }
 
-// prefersPodListToDrain reports whether to ask for a list of pods before advising a drain, because ckpt fix may need
-// nothing else to repair the problem's file.
-func (ch checker) prefersPodListToDrain(p problem.Problem) bool {
-	if p.File == "" || ch.Planned || !ch.evidence().mayGetSpecs() || ch.mayLackAPIServer() {
-		return false
-	}
-	c := ch.repairOf(p)
-	return c != nil && ch.evidence().specsMayAvoidLoss([]remedy.Change{*c})
+// mayAskForPodListFirst reports whether a list of pods can be asked for before a drain is advised.
+func (ch checker) mayAskForPodListFirst() bool {
+	return !ch.Planned && ch.evidence().mayGetSpecs() && !ch.mayLackAPIServer()
 }
 
 // mayAdviseUntestedFix reports whether ckpt fix may be advised for a problem without knowing what it costs pods. That is

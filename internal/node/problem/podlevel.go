@@ -76,10 +76,7 @@ func (f *finder) dependsOnPodLevel(pod *inventory.Pod, containerName string) boo
 // ranInSharedPool reports whether the static policy has put a container into the shared pool. The
 // policy's name in cpu_manager_state cannot show that, because ckpt fix changes the name before any kubelet has used it.
 func (f *finder) ranInSharedPool(c running.Container) bool {
-	pool := cpulist.Set(f.input.IntactCPUState().DefaultCPUSet)
-	// Before 1.33, exclusive CPUs show only by their number, and by the lack of the reserved CPUs, which never leave the pool.
-	alwaysInPool := pool.Intersection(cpulist.Set(f.results[0].ReservedCPUs))
-	if wasCreatedExclusive := c.NoQuota || (c.InitialCPUs.Size() == c.Asked && !alwaysInPool.IsSubsetOf(c.InitialCPUs)); wasCreatedExclusive {
+	if c.NoQuota { // it was created with exclusive CPUs
 		return false
 	}
 	if !c.InitialCPUs.IsEmpty() { // the policy none creates containers without a cpuset
@@ -87,5 +84,5 @@ func (f *finder) ranInSharedPool(c running.Container) bool {
 	}
 	// With cgroup v1, a container without a cpuset shows all CPUs.
 	isConfined := !c.CPUs.IsEmpty() && c.CPUs.Size() < len(f.input.Machine.Online())
-	return isConfined && c.CPUs.Equals(pool)
+	return isConfined && c.CPUs.Equals(cpulist.Set(f.input.IntactCPUState().DefaultCPUSet))
 }
