@@ -52,7 +52,7 @@ func (ch crossChecker) checkRelease() {
 		return
 	}
 	all := startup.Releases()
-	age, next := "older", "to check an upgrade to a release that ckpt knows, add --kubelet "+all[0]
+	age, next := "older", "ckpt cannot compare this kubelet's files with the node; to see what the nearest known release would do, add --kubelet "+all[0]
 	if ch.snap.Kubelet.IsTooNew() {
 		age, next = "newer", "upgrade ckpt to a version that knows kubelet "+ch.snap.Kubelet.Minor()+", and check again"
 	}

@@ -82,7 +82,7 @@ func (s *migrateSummary) writeText(p *page.Page) {
 			sentence = fmt.Sprintf(" is already %s, %s", f.To, writer)
 			rows.Add("checksum", fileanswer.StoredChecksums(&f.result)...)
 		case !f.Written && !s.DryRun:
-			sentence = fmt.Sprintf(" was not migrated from %s to %s, %s", f.From, f.To, writer)
+			sentence = fmt.Sprintf(" was not migrated from %s to %s", f.From, f.To)
 		default:
 			sentence = fmt.Sprintf(": %s → %s, %s", f.From, f.To, writer)
 			rows.Add("old checksum", fileanswer.StoredChecksums(&f.source)...)
@@ -95,6 +95,9 @@ func (s *migrateSummary) writeText(p *page.Page) {
 			rows.Add("change", words.Few(collections.MapSlice(f.Differences, edits.File{Kind: f.Kind}.Change))...)
 		}
 		addFindings(&rows, "after", f.Then)
+		if f.hasNewError() {
+			rows.Add("warning", "kubelet "+f.Release+" may not start with the result; to prepare a node, run there: sudo ckpt fix --kubelet "+f.Release)
+		}
 		rows.Add("fix", f.fix)
 		rows.Add("note", f.Info)
 		if f.Restored {
