@@ -122,6 +122,11 @@ func (in *Input) IsEstablished(p *inventory.Pod) bool {
 	if p.IsAllocated() || !in.Running.KubeletRuns {
 		return true
 	}
+	// Without a file of allocations, the list of pods can show an earlier admission, because it is read before the state files.
+	runs := func(c inventory.ContainerSpec) bool { return c.State == inventory.Running }
+	if in.IsMissing(AllocatedPods) && p.Spec != nil && slices.ContainsFunc(p.Spec.Containers, runs) {
+		return true
+	}
 	isOld := func(c running.Container) bool { return !in.Running.IsJustStarting(c.Created) }
 	return slices.ContainsFunc(p.Observed.Containers, isOld)
 }
