@@ -69,12 +69,16 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 // writePlan writes the steps of a prepared job, and their impact on running pods.
 func (o *fixOptions) writePlan(w io.Writer, job *repair.Job, show report.Options) error {
 	show.Asked.Release = strings.Join(o.releases, ",")
-	show.Asked.Impact = job.Impact()
-	if err := report.WritePlan(w, o.reportOfJob(job, nil /* jobErr */), show); err != nil {
+	plan, impact := o.reportOfJob(job, nil /* jobErr */), job.Impact()
+	if err := report.WritePlan(w, plan, show); err != nil {
 		return err
 	}
+	if node := plan.Assessment; node != nil && len(plan.Files) > 0 && !plan.Refused { // that plan has listed the rejections
+		rejections, _ := node.Readmission()
+		impact = slices.DeleteFunc(impact, func(risk string) bool { return slices.Contains(rejections, risk) })
+	}
 	var rows output.Rows
-	rows.Add("impact", show.Asked.Impact...)
+	rows.Add("impact", impact...)
 	rows.Add("warning", job.Warnings()...)
 	rows.Add("note", job.WhyNoStart())
 	if fix := job.Plan.Assessment; fix != nil && len(o.paths) > 0 && job.Needed() { // the user may have edited a named file on purpose
@@ -179,8 +183,7 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 				result.Files[i].Left = "left as it is, because --allow-loss is needed: " + strings.Join(impact, "; ")
 			}
 		}
-		show.Asked.Impact = job.Plan.RisksOfStart()
-		return report.WriteFixJSON(out, result, show)
+		return report.WriteFixJSON(output.WithImpact{Writer: out, Impact: job.Plan.RisksOfStart()}, result, show)
 	}
 	if job.Applied.Replanned && len(job.Plan.Files) == 0 {
 		printNote(cmd, "the node has changed, and no file needs a repair any more")

@@ -2,7 +2,7 @@ package report
 
 import "github.com/kubeckpt/ckpt/internal/text/termtext"
 
-// asked holds the parts of the user's command line that suggested commands repeat, and what else only the command knows.
+// asked holds the parts of the user's command line that suggested commands repeat.
 type asked struct {
 	// Sudo is the user's command with sudo in front, and without its paths. It is empty if the command is not known.
 	Sudo string
@@ -10,8 +10,6 @@ type asked struct {
 	Flags string
 	// Release is the value of --kubelet for a suggested ckpt fix. It may be empty.
 	Release string
-	// Impact are the risks of the kubelet's next start after ckpt fix. In text output, the command prints them below the plan.
-	Impact []string
 }
 
 // kubeletFlag returns " --kubelet RELEASE" for a suggested command; "" if no release was asked about.

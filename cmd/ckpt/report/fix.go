@@ -105,8 +105,6 @@ func (f *Fix) describeSteps(p *page.Page, rows *output.Rows, node *assess.Fix, o
 	f.describeFiles(p, rows, node, o)
 	if node != nil {
 		f.addImpact(rows, node)
-		isPrintedBelow := func(r page.Row) bool { return slices.Contains(o.Asked.Impact, r.Text) }
-		*rows = slices.DeleteFunc(*rows, isPrintedBelow)
 		rows.Add("note", assess.NotesOnResealed(node.Before.Snapshot, node.Plan.Changes)...)
 	}
 	f.writeUndoProblems(p)

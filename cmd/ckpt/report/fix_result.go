@@ -152,7 +152,7 @@ func (f *Fix) whatWasDone() string {
 }
 
 // WriteFixJSON writes the plan and the result of a fix as one JSON object.
-func WriteFixJSON(w io.Writer, f Fix, o Options) error {
+func WriteFixJSON(w io.Writer, f Fix, _ Options) error {
 	type file struct {
 		remedy.Change
 		Out    string `json:"out,omitempty"`
@@ -172,7 +172,9 @@ func WriteFixJSON(w io.Writer, f Fix, o Options) error {
 		Before        *startup.Result   `json:"before,omitempty"`
 		After         *startup.Result   `json:"after,omitempty"`
 	}{SchemaVersion: schemaVersion, DryRun: f.DryRun, Written: f.Written, Running: f.Running, Unlogged: f.Unlogged, Files: []file{}}
-	out.Impact = o.Asked.Impact
+	if w, ok := w.(output.WithImpact); ok {
+		out.Impact = w.Impact
+	}
 	if f.Err != nil {
 		out.Error = f.Err.Error()
 	} else {
