@@ -354,7 +354,7 @@ func (o *fixOptions) logToJournal(job *repair.Job, jobErr error) {
 	f := o.reportOfJob(job, jobErr)
 	var text strings.Builder
 	// Writes to a strings.Builder cannot fail.
-	if !job.Applied.Replanned || len(job.Plan.Files) > 0 { // an empty plan would blame the start on a failure
+	if !job.Applied.Replanned || len(job.Plan.Files) > 0 { // a plan without files would say that the last start failed
 		_ = o.writePlan(&text, job, report.Options{})
 	}
 	_ = report.WriteFixed(&text, f, report.Options{})

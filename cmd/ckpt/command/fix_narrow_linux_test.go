@@ -2,7 +2,6 @@ package command
 
 import (
 	"encoding/json"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -16,9 +15,7 @@ import (
 // setAge sets how long ago the CPU and memory files of a node were written.
 func setAge(t *testing.T, root string, age time.Duration) {
 	for _, file := range []string{fakenode.CPUFile, fakenode.MemoryFile} {
-		if err := os.Chtimes(root+"/var/lib/kubelet/"+file, time.Time{}, time.Now().Add(-age)); err != nil {
-			t.Fatal(err)
-		}
+		setModTime(t, root+"/var/lib/kubelet/"+file, time.Now().Add(-age))
 	}
 }
 

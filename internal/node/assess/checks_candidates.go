@@ -45,7 +45,8 @@ func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []ca
 	if !ch.isLossUnavoidable(p) {
 		harmlessFix = []candidate{fix}
 	}
-	if len(edits) == 0 && p.File != "" && ch.mayAskForPodListFirst() { // the search would rank any edit above a fix that may be lossy
+	// If there are edits, the drain remains a candidate. Without it, the search would undo the user's setting.
+	if len(edits) == 0 && p.File != "" && ch.mayAskForPodListFirst() {
 		// Without a drain, the search chooses ckpt fix --allow-loss, and adviseFix turns that into ckpt fix --pods. That command
 		// advises the drain if the list does not avoid the loss.
 		if c := ch.repairOf(p); c != nil && ch.evidence().specsMayAvoidLoss([]remedy.Change{*c}) {

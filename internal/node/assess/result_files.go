@@ -18,7 +18,8 @@ func AtNextStart(snap *node.Snapshot, o Options) (*Result, error) {
 	stopped := node.WithKubeletStopped(snap)
 	stopped.Kubelet.Outage = node.NoOutage
 	if stopped.Running != nil {
-		stopped.Running.Changed = time.Time{} // a recent write excuses mismatches too, so the risks of an edit would grow with its age
+		// ckpt also excuses mismatches shortly after a write. The risks of an edit must not depend on when it was made.
+		stopped.Running.Changed = time.Time{}
 	}
 	o.Brief = true
 	withoutRepair := func(startup.Input) *remedy.Plan { return nil }

@@ -152,3 +152,8 @@ func (s *Spec) statusContradicts(runs map[string]bool) bool {
 		}
 	})
 }
+
+// ListsRunningContainer reports whether the pod's status has a running container.
+func (s *Spec) ListsRunningContainer() bool {
+	return slices.ContainsFunc(s.Containers, func(c ContainerSpec) bool { return c.State == Running })
+}

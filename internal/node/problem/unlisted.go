@@ -140,10 +140,9 @@ func (f *finder) podsMissingClaims(state *kubelet.DRAState) (pods []startup.Hold
 			listed[uid]++
 		}
 	}
-	runs := func(c inventory.ContainerSpec) bool { return c.State == inventory.Running }
 	for uid, spec := range sorted.All(f.input.Specs.ByUID) {
 		isEnding := spec.Terminating || spec.Finished
-		if spec.Claims > listed[uid] && !isEnding && slices.ContainsFunc(spec.Containers, runs) {
+		if spec.Claims > listed[uid] && !isEnding && spec.ListsRunningContainer() {
 			pods = addPod(pods, uid)
 		}
 	}

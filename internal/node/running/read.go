@@ -136,8 +136,11 @@ func (r *reader) readText(file string) (string, error) {
 // addIfSandboxed adds a task whose own cgroup is empty to its live pod p, if the task runs in the pod's sandbox. gVisor
 // creates such cgroups. With runc, an empty cgroup means that the container has ended.
 func (r *reader) addIfSandboxed(p *pod, t task) {
+	if t.store == crioRunStore { // CRI-O also lists ended containers
+		return
+	}
 	shim, _ := r.readText(path.Join(t.store.dir, t.id, "shim-binary-path"))
-	if t.store == crioRunStore || strings.HasPrefix(path.Base(shim), "containerd-shim-runc-") { // CRI-O also lists ended containers
+	if strings.HasPrefix(path.Base(shim), "containerd-shim-runc-") {
 		return
 	}
 	rec, err := r.readRecord(t.store.recordPath(t.id))

@@ -35,7 +35,7 @@ func (in *Input) CompareDevices() (result DeviceComparison) {
 	}
 	for _, p := range in.Inventory().Pods {
 		if !in.IsEstablished(p) {
-			// Without a file of allocations, a new pod's devices are as unknown as those of any other pod.
+			// Without allocated_pods_state, a new pod's devices are as unknown as those of any other pod.
 			if p.Observed != nil && !p.Observed.Stopped && p.IsUnrecorded() && in.IsMissing(AllocatedPods) && showsNothingAboutDevices(p) {
 				result.Undecided = append(result.Undecided, Holder{Pod: p.UID})
 			}

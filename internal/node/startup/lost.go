@@ -122,9 +122,8 @@ func (in *Input) IsEstablished(p *inventory.Pod) bool {
 	if p.IsAllocated() || !in.Running.KubeletRuns {
 		return true
 	}
-	// Without a file of allocations, the list of pods can show an earlier admission, because it is read before the state files.
-	runs := func(c inventory.ContainerSpec) bool { return c.State == inventory.Running }
-	if in.IsMissing(AllocatedPods) && p.Spec != nil && slices.ContainsFunc(p.Spec.Containers, runs) {
+	// The list of pods is read first. So a pod that runs according to the list was admitted before the state files were read.
+	if in.IsMissing(AllocatedPods) && p.Spec != nil && p.Spec.ListsRunningContainer() {
 		return true
 	}
 	isOld := func(c running.Container) bool { return !in.Running.IsJustStarting(c.Created) }
