@@ -87,3 +87,19 @@ func TestPodOfKataGetsANextStep(t *testing.T) {
 	delete(n.Files, fakenode.CPUFile)
 	saysNot(t, "verify"+n.flags(), start)
 }
+
+func TestPodOfKataNeedsBothEntriesUnderARunningKubelet(t *testing.T) {
+	for _, file := range []string{fakenode.CPUFile, fakenode.MemoryFile} {
+		t.Run(file, func(t *testing.T) {
+			n := newPodNode(t, podNeeds{pinned: true})
+			n.kubeletRuns = true
+			n.leaveOnlySandbox(dbUID, kataShim)
+			says(t, "verify"+n.flags(), exitGood)
+			n.forgetDB(file)
+			says(t, "verify"+n.flags(), exitUndecided, "prod/db")
+			says(t, "verify /var/lib/kubelet/"+file+n.flags(), exitUndecided, "prod/db")
+			delete(n.Files, file)
+			says(t, "verify"+n.flags(), exitBad, "prod/db")
+		})
+	}
+}

@@ -247,7 +247,7 @@ func (an answerer) stepForUnseenContainers() string {
 	hasOtherDoubt := cmp.Or(e.possibleDeletionGap(), e.deviceFileGap(), e.admissionGap(), e.evictionGap()) != nil
 	recorded := an.Node.RecordedAssignments()
 	withoutMemory := recorded
-	withoutMemory.Memory = nil // an entry for memory would cover the pod, whatever the CPU file says
+	withoutMemory.Memory = nil // a memory entry would cover the pod even if its requests or the CPU file are missing
 	mayLackEntries := func(p running.Pod) bool {
 		return p.Unknown != "" && (!recorded.Covers(p.UID) || (an.settings().StaticCPU() && !withoutMemory.Covers(p.UID)))
 	}

@@ -34,28 +34,28 @@ type Recorded struct {
 	PlatformCPUs cpuset.CPUSet
 }
 
-// Covers reports whether the state files account for a Guaranteed pod: they have an entry for the pod, or show that it
-// needs none. Under the Static memory policy, the entry must be in memory_manager_state. Covers does not check that each
-// of the pod's containers has an entry.
+// Covers reports whether the state files account for a Guaranteed pod: they have the pod's entries, or show that it needs
+// none. If the pod's requests are unknown, a memory entry is enough. Covers does not check that each of the pod's
+// containers has an entry.
 func (rec Recorded) Covers(uid string) bool {
 	resources, isAdmitted := rec.Allocated[uid]
 	if isAdmitted && rec.seemsPodLevel(uid) { // its containers need no entries of their own
 		return true
 	}
+	requestsWholeCPUs := false
+	for _, container := range resources.ContainerResources {
+		const needsLimit = true // a request counts only if it has an equal limit
+		requestsWholeCPUs = requestsWholeCPUs || WholeCPUs(container, needsLimit) > 0
+	}
+	hasCPUEntry := rec.CPU != nil && rec.CPU.Entries[uid] != nil
+	staticCPUs := rec.CPU != nil && rec.CPU.PolicyName == config.CPUPolicyStatic
+	if staticCPUs && requestsWholeCPUs && !hasCPUEntry {
+		return false
+	}
 	if rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic { // every Guaranteed pod needs a memory entry
 		return rec.Memory.Entries[uid] != nil
 	}
-	if rec.CPU != nil && rec.CPU.Entries[uid] != nil {
-		return true
-	}
-	// The pod has no CPU entry, which is right only if it is known to request no whole CPUs.
-	for _, container := range resources.ContainerResources {
-		const needsLimit = true // a request counts only if it has an equal limit
-		if WholeCPUs(container, needsLimit) > 0 {
-			return false
-		}
-	}
-	return isAdmitted
+	return hasCPUEntry || (isAdmitted && !requestsWholeCPUs)
 }
 
 // PodCPUs returns all CPUs that the CPU state st assigns to a pod, either as a whole or to any of its containers.
