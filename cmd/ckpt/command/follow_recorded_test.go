@@ -166,6 +166,23 @@ func (c *collection) write(dir string, files map[string][]byte, kubeletRuns bool
 	return os.WriteFile(dir+"/ckpt-collect.json", blob, 0o644)
 }
 
+// listedPods returns the UIDs of the API server's pods, without the mirrors of static pods.
+func (c *collection) listedPods(t *testing.T) (uids []string) {
+	for _, item := range c.pods.Items {
+		var pod struct {
+			Metadata struct {
+				UID         string
+				Annotations map[string]string
+			}
+		}
+		decodeJSON(t, item, &pod)
+		if pod.Metadata.Annotations["kubernetes.io/config.mirror"] == "" {
+			uids = append(uids, pod.Metadata.UID)
+		}
+	}
+	return uids
+}
+
 // survivesDrain reports whether the pod is static, or of a DaemonSet.
 func (c *collection) survivesDrain(uid string) bool {
 	isOfDaemonSet := slices.ContainsFunc(c.pods.Items, func(pod json.RawMessage) bool {

@@ -315,6 +315,9 @@ func (o *operator) evict(leaves func(uid string) bool) {
 		st = nil
 	}
 	uids := slices.AppendSeq([]string{fakenode.CachePod, fakenode.DPDKPod, fakenode.UPFPod}, maps.Keys(o.Pods))
+	if o.collected != nil { // o.Pods lacks the pods that have no logs yet
+		uids = append(uids, o.collected.listedPods(o.T)...)
+	}
 	if st != nil {
 		uids = slices.AppendSeq(uids, maps.Keys(st.Entries))
 	}
