@@ -6,7 +6,6 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
@@ -57,8 +56,7 @@ func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 		return nil
 	}
 	c := comparison{Recorded: rec, Observed: o, online: online}
-	staticCPUs := rec.CPU != nil && rec.CPU.PolicyName == config.CPUPolicyStatic
-	staticMemory := rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic
+	staticCPUs, staticMemory := rec.hasStaticCPUPolicy(), rec.hasStaticMemoryPolicy()
 	if staticCPUs {
 		c.findOwners()
 	}

@@ -34,6 +34,14 @@ type Recorded struct {
 	PlatformCPUs cpuset.CPUSet
 }
 
+func (rec Recorded) hasStaticCPUPolicy() bool {
+	return rec.CPU != nil && rec.CPU.PolicyName == config.CPUPolicyStatic
+}
+
+func (rec Recorded) hasStaticMemoryPolicy() bool {
+	return rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic
+}
+
 // Covers reports whether the state files account for a Guaranteed pod: they have the pod's entries, or show that it needs
 // none. If the pod's requests are unknown, a memory entry is enough. Covers does not check that each of the pod's
 // containers has an entry.
@@ -48,11 +56,10 @@ func (rec Recorded) Covers(uid string) bool {
 		requestsWholeCPUs = requestsWholeCPUs || WholeCPUs(container, needsLimit) > 0
 	}
 	hasCPUEntry := rec.CPU != nil && rec.CPU.Entries[uid] != nil
-	staticCPUs := rec.CPU != nil && rec.CPU.PolicyName == config.CPUPolicyStatic
-	if staticCPUs && requestsWholeCPUs && !hasCPUEntry {
+	if rec.hasStaticCPUPolicy() && requestsWholeCPUs && !hasCPUEntry {
 		return false
 	}
-	if rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic { // every Guaranteed pod needs a memory entry
+	if rec.hasStaticMemoryPolicy() { // every Guaranteed pod needs a memory entry
 		return rec.Memory.Entries[uid] != nil
 	}
 	return hasCPUEntry || (isAdmitted && !requestsWholeCPUs)
