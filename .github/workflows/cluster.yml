@@ -12,7 +12,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with: {go-version-file: tools/release/go.mod}
-      # containerd and runc come with the runner's Docker, with which Ubuntu's packages conflict.
+      # runc comes with the runner's Docker, with which Ubuntu's package conflicts.
       - run: sudo apt-get update && sudo apt-get install -y containernetworking-plugins busybox-static
       # The newest kubelet may need a newer Go than ckpt does.
       - run: sudo env "PATH=$PATH" GOTOOLCHAIN=auto go run -C tools ./cluster

@@ -18,8 +18,8 @@ import (
 // check may warn while claims come and go. Then each fault has to be named, and to have the
 // effect that ckpt predicts.
 func (c *cluster) claimTrials(checks int, seed uint64) error {
-	if version, _ := output(exec.Command("containerd", "--version")); strings.Contains(version, " 1.6.") {
-		return errors.New("containerd 1.6 ignores CDI devices: put 1.7 or later on the PATH")
+	if version, _ := output(exec.Command(filepath.Join(c.containerd, "containerd"), "--version")); strings.Contains(version, " 1.6.") {
+		return errors.New("containerd 1.6 ignores CDI devices: choose 1.7 or later with -containerd")
 	}
 	defer c.down()
 	d, err := c.startDriverNode()

@@ -37,6 +37,7 @@ type cluster struct {
 	client     *http.Client
 
 	controlPlane string // the directory of its programs; "": they are built
+	containerd   string // a version, or the directory of its programs
 }
 
 func (c *cluster) path(name ...string) string {
@@ -98,6 +99,15 @@ func (c *cluster) install() error {
 	// Kubernetes supports no kubelet that is newer than the API server.
 	if err := c.installControlPlane(cache, releases[len(releases)-1]); err != nil {
 		return err
+	}
+	runtime, err := upstream.Containerd(cache, c.containerd)
+	if err != nil {
+		return err
+	}
+	for _, program := range runtime {
+		if err := link(program, filepath.Join(bin, filepath.Base(program))); err != nil {
+			return err
+		}
 	}
 	self, err := os.ReadFile("/proc/self/exe") // "go run" removes it
 	if err != nil {

@@ -54,7 +54,7 @@ func (c *cluster) makeBusybox() error {
 	}
 	program, err := exec.LookPath("busybox")
 	if err != nil {
-		return errors.New("install containerd, runc, containernetworking-plugins and busybox-static first")
+		return errors.New("install runc, containernetworking-plugins and busybox-static first")
 	}
 	return busybox.WriteImage(at, program)
 }

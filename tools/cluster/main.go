@@ -142,6 +142,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+
+	"github.com/kubeckpt/ckpt/tools/upstream"
 )
 
 func main() {
@@ -159,6 +161,7 @@ func main() {
 	flag.StringVar(&c.cache, "cache", "", "where programs are built and found (default: ckpt-live in the user's cache directory)")
 	flag.StringVar(&c.kubelets, "kubelet", "", "releases of the kubelets (default: 1.35, and for judge "+currentReleases+")")
 	flag.StringVar(&c.controlPlane, "control-plane", "", "absolute path of a directory with etcd, kube-apiserver, kube-controller-manager, kube-scheduler and kubectl (default: build them)")
+	flag.StringVar(&c.containerd, "containerd", upstream.DefaultContainerd, upstream.ContainerdUsage)
 	flag.IntVar(&c.nodes, "nodes", 3, "how many nodes are tried at the same time")
 	machine := flag.String("machine", "", "for up: the nodes' hardware as JSON, such as {\"numa\":2,\"cores\":4,\"threads\":1,\"memoryKiB\":[8388608,8388608]} (default: this machine's)")
 	random := flag.Int("random", 0, "try so many nodes made at random instead of the trials")

@@ -1,4 +1,4 @@
-// Package upstream builds programs of Kubernetes releases from the module proxy.
+// Package upstream builds containerd and the programs of Kubernetes releases from the module proxy.
 package upstream
 
 import (

@@ -43,7 +43,11 @@ func (o options) install(ctx context.Context, dir string) error {
 			return err
 		}
 	}
-	if err := command(ctx, "bash", "vm/install.sh", base, dir+"/root", o.kubelet, o.deb); err != nil {
+	runtime, err := upstream.Containerd(cache, o.containerd)
+	if err != nil {
+		return err
+	}
+	if err := command(ctx, "bash", append([]string{"vm/install.sh", base, dir + "/root", o.kubelet, o.deb}, runtime...)...); err != nil {
 		return err
 	}
 	return busybox.WriteImage(dir+"/root/busybox.tar", base+"/usr/bin/busybox")

@@ -1,8 +1,9 @@
-# install.sh BASE ROOT KUBELET DEB makes a node in ROOT from a copy of the Debian in BASE.
+# install.sh BASE ROOT KUBELET DEB CONTAINERD... makes a node in ROOT from a copy of the Debian in BASE.
 set -eu
 root=$2
 cp -a "$1" "$root"
 install "$3" "$root/usr/bin/kubelet"
+install "${@:5}" "$root/usr/bin" # the unit of Debian's package starts these programs instead of its own
 cp "$4" "$root/ckpt.deb"
 cp "$(dirname "$0")/node.sh" "$root"
 put() { mkdir -p "$root${1%/*}" && rm -f "$root$1" && cat >"$root$1"; }

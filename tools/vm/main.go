@@ -22,19 +22,22 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/kubeckpt/ckpt/tools/upstream"
 )
 
 type options struct {
-	cache, kubelet, deb, suite, mirror string
-	timeout                            time.Duration
+	cache, kubelet, containerd, deb, suite, mirror string
+	timeout                                        time.Duration
 }
 
 func main() {
 	var o options
-	flag.StringVar(&o.cache, "cache", "", "where kubelets and the base system are kept (default: ckpt-live in the user's cache directory)")
+	flag.StringVar(&o.cache, "cache", "", "where kubelets, containerd and the base system are kept (default: ckpt-live in the user's cache directory)")
 	flag.StringVar(&o.kubelet, "kubelet", "", "a release such as 1.34, or the absolute path of a kubelet (default: the newest)")
+	flag.StringVar(&o.containerd, "containerd", upstream.DefaultContainerd, upstream.ContainerdUsage)
 	flag.StringVar(&o.deb, "deb", "", "absolute path of the package to install (default: build it with tools/release)")
-	flag.StringVar(&o.suite, "suite", "trixie", "the Debian release, which decides those of systemd and containerd")
+	flag.StringVar(&o.suite, "suite", "trixie", "the Debian release, which decides those of systemd and runc")
 	flag.StringVar(&o.mirror, "mirror", "", "the Debian mirror (default: the one that apt uses)")
 	flag.DurationVar(&o.timeout, "timeout", 30*time.Minute, "time limit from each boot to its shutdown")
 	flag.Parse()

@@ -96,4 +96,4 @@ healed() { settled; exits 0 journalctl -b -u ckpt-boot -o cat; pods; [[ $(unit N
 power_cut() { printf '\nPOWER OFF\n'; sleep inf; }
 shut_down() { systemctl stop kubelet containerd; sync; power_cut; }
 
-echo "Linux $(uname -r);" $(dpkg-query -W systemd containerd runc ckpt)
+echo "Linux $(uname -r);" $(dpkg-query -W systemd runc ckpt) $(containerd --version)
