@@ -12,7 +12,8 @@ import (
 // Verified returns v with a function that verifies its documents, usually by calling [checksum.Names.Verify]. Use it for files in
 // the kubelet's style, which contain their own checksum. A checkpoint.State does not need it.
 //
-// [Version.Encode] does not set the checksum: call Names.Seal on a pointer to the value first.
+// [Version.Encode] does not set the checksum: call Names.Seal on a pointer to the value first. Likewise, a down function that
+// returns this version must seal its result.
 //
 // A nil map and an empty map have different checksums. So verify is first called with the document as it was decoded. If that fails,
 // it is called again with all nil maps made empty. It may change the document. [Version.Decode] returns the form that passed, so the

@@ -80,3 +80,12 @@ func TestEncodeNamesSeal(t *testing.T) {
 		t.Errorf("Decode of a corrupt file: got %v, want an error that does not name Seal", err)
 	}
 }
+
+func TestDownMustSealItsResult(t *testing.T) {
+	v1 := migrate.First[V1]("v1").Verified(func(c *V1) error { return names.Verify(c, &c.Checksum) })
+	v2 := migrate.Next(v1, "v2", func(c V1) (V2, error) { return V2{Devices: c.Devices}, nil }, func(c V2) V1 { return V1{Devices: c.Devices} })
+	_, err := v2.Encode(V2{Devices: map[string]string{"a": "gpu-0"}})
+	if !errors.Is(err, checksum.ErrCorruptCheckpoint) || !strings.HasPrefix(err.Error(), "the down function from v2 to v1 must seal its result") {
+		t.Errorf("got %v, want an error that names the down function", err)
+	}
+}

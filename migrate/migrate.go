@@ -39,6 +39,9 @@ func First[T any](name string) Version[T] { return Version[T](chain.First[T](nam
 //
 // up converts an old value to the new type, or returns an error if it cannot. down converts a new value to the old type, and leaves
 // out whatever does not fit. If down is nil, the older version is read but not written. Both functions may modify their argument.
+//
+// If before is [Version.Verified], down must seal its result: it sets the old type's checksum with Names.Seal. The example of
+// [Version.Encode] shows that.
 func Next[Old, New any](before Version[Old], name string, up func(Old) (New, error), down func(New) Old) Version[New] {
 	return Version[New](chain.Next(before.chain(), name, up, down))
 }

@@ -65,6 +65,9 @@ func Next[Old, New any](before Version[Old], name string, up func(Old) (New, err
 			const noCopies = 0
 			old := down(value)
 			doc, _, err := before.marshal(&old, cache, noCopies)
+			if errors.Is(err, checksum.ErrCorruptCheckpoint) {
+				err = fmt.Errorf("the down function from %s to %s must seal its result: %w", name, before.Name(), err)
+			}
 			return doc, err
 		}
 	}
