@@ -58,6 +58,7 @@ type conversion struct {
 	lost          []string
 	losses        func() []format.Loss // lost, with reasons
 	gaps          []format.Loss        // what the kubelet needs and the source does not record
+	unassigned    string               // says which CPUs are in no cpuset because of the losses; "" if none are
 }
 
 func (k typed[S]) convert(v *Verdict, goal conversionGoal, o *Options) (c conversion, err error) {
@@ -111,9 +112,10 @@ func (k typed[S]) convert(v *Verdict, goal conversionGoal, o *Options) (c conver
 	lost = slices.Concat(lost, k.Lost(k.Canonical(content), says), a.Lost)
 	losses := func() []format.Loss { return format.Losses(k.Kind, said, lost, r, &node) }
 	_, gaps := k.Approximate(said, from, to)
+	unassigned, _ := k.Without(said, back)
 	return conversion{
 		blob: blob, format: k.Name() + "/" + to.Name, content: says, back: back,
-		answer: a, lost: lost, losses: losses, gaps: gaps,
+		answer: a, lost: lost, losses: losses, gaps: gaps, unassigned: unassigned,
 	}, nil
 }
 

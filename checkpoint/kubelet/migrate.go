@@ -103,6 +103,10 @@ func Migrate(blob []byte, to Target, o Options) (Migration, error) {
 			m.Findings = append(m.Findings, f)
 		}
 	}
+	if c.unassigned != "" { // the new file alone does not show that the machine has these CPUs
+		m.Findings = slices.DeleteFunc(m.Findings, func(f Finding) bool { return f.Code == finding.CPUsUnassigned.Code })
+		m.Findings = append(m.Findings, finding.CPUsDropped.At("defaultCpuSet", c.unassigned))
+	}
 	return m, nil
 }
 
@@ -117,9 +121,6 @@ func notMigrated(v *Verdict) error {
 		case f.Severity == SeverityError:
 			broken.Finding = cmp.Or(broken.Finding, f)
 		}
-	}
-	if v.Damage != nil && v.Damage.Reason == DamageType {
-		return &LayoutError{Kind: v.Kind, Detail: v.Damage.Error}
 	}
 	if v.Damage == nil && (v.Format == "" || layout.Fields != nil) {
 		return layout

@@ -55,7 +55,10 @@ func (o *repairOptions) checkFlags(cmd *cobra.Command, path string) error {
 	case o.fix.Apply > 0 && o.fix.Reseal:
 		return errors.New("--apply and --reseal exclude each other")
 	}
-	return o.checkDestination(path)
+	if err := o.checkDestination(path); err != nil || o.dryRun {
+		return err
+	}
+	return o.checkOutputIsNotSource(path)
 }
 
 // run runs the deprecated repair: it diagnoses one file, undoes the damage or reseals it, writes the result unless
@@ -92,6 +95,9 @@ func (o *repairOptions) run(cmd *cobra.Command, args []string) error {
 
 	repaired, result := o.repairInMemory(path, blob, opts)
 	if result.Repaired && !o.dryRun {
+		if err := o.checkOutputSuits(kubelet.Judge(repaired, opts).Kind); err != nil {
+			return err
+		}
 		result.Out, result.Backup, err = o.writeRepaired(cmd, path, blob, repaired)
 		if err != nil {
 			return asUndecided(err)
@@ -122,7 +128,7 @@ func (o *repairOptions) writeRepaired(cmd *cobra.Command, path string, old, repa
 		old = []byte{} // the file is empty; to package rewrite, nil would mean that it does not exist
 	}
 	files := []rewrite.File{{Path: path, Old: old, New: repaired, Why: why}}
-	if err := o.writeFiles(cmd, files); err != nil {
+	if err := o.writeFiles(cmd, "" /* root */, files); err != nil {
 		return "", "", err
 	}
 	return cmp.Or(o.out, files[0].Path), files[0].Backup, nil

@@ -3,6 +3,7 @@ package command
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -49,8 +50,7 @@ const stdoutPath = "-"
 // checkDestination checks that the flags say where to write the result for the input file at path. That takes either
 // --output or --in-place; a dry run needs neither.
 //
-// It changes an --output such as /dev/stdout to "-", and refuses the name of any other file descriptor. Except in a dry
-// run, it also refuses an --output that is the input file itself.
+// It changes an --output such as /dev/stdout to "-", and refuses the name of any other file descriptor.
 func (o *destination) checkDestination(path string) error {
 	switch name := fileDescriptorName(o.out); name {
 	case "": // an ordinary file
@@ -59,18 +59,35 @@ func (o *destination) checkDestination(path string) error {
 	default:
 		return fmt.Errorf("%q is an open file, which is not replaced: give -o - or a file's own name", o.out)
 	}
-	source, _ := os.Stat(path) // if either file is missing, SameFile is false
-	target, _ := os.Stat(o.out)
-	overwritesSource := o.out != stdoutPath && os.SameFile(source, target)
 	switch {
-	case overwritesSource && !o.dryRun:
-		return fmt.Errorf("%q is the file itself: give --in-place to replace it", o.out)
 	case o.out != "" && o.inPlace:
 		return errors.New("--output and --in-place exclude each other")
 	case o.inPlace && pipename.Is(path):
 		return errors.New("a pipe or standard input cannot be replaced: give -o FILE")
 	case o.out == "" && !o.inPlace && !o.dryRun:
 		return errors.New("nothing says where to write: give -o FILE, --in-place or --dry-run")
+	}
+	return nil
+}
+
+// checkOutputIsNotSource refuses an --output that is the input file at path.
+func (o *destination) checkOutputIsNotSource(path string) error {
+	source, _ := os.Stat(path) // if either file is missing, SameFile is false
+	target, _ := os.Stat(o.out)
+	if o.out != stdoutPath && os.SameFile(source, target) {
+		return fmt.Errorf("%q is the file itself: give --in-place to replace it", o.out)
+	}
+	return nil
+}
+
+// checkOutputSuits refuses an --output that has the kubelet's name for another kind of file, or is a link to such a name.
+func (o *destination) checkOutputSuits(kind kubelet.Kind) error {
+	linkTarget, _ := new(input.Reader).Resolve(o.out) // writeFiles reports a path that leads nowhere
+	for _, f := range kubelet.Files() {
+		name := filepath.Base(f.Name)
+		if f.Kind != kind && (name == filepath.Base(o.out) || name == filepath.Base(linkTarget)) {
+			return fmt.Errorf("%q cannot be the output: a kubelet expects its %s file in %s, but the source is its %s file", o.out, f.Kind, name, kind)
+		}
 	}
 	return nil
 }
@@ -96,12 +113,21 @@ func fileDescriptorName(path string) string {
 	return ""
 }
 
-// writeFiles writes the results of a command. With --in-place, it replaces each of the files. Otherwise
-// there is at most one file, and it goes to --output, which may be standard output, a kubelet's state file or any other
-// file. The elements of files are updated to say what was written and backed up.
-func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error {
-	if o.inPlace || len(files) == 0 {
-		return repair.Write(cmd.Context(), "" /* root */, files)
+// writeFiles writes the results of a command. With --in-place, it replaces each of the files, whose paths are below root.
+// Otherwise there is at most one file, and it goes to --output, which may be standard output, a kubelet's state file or any
+// other file. The elements of files are updated to say what was written and backed up.
+//
+// In a dry run, it writes nothing, and only checks the destination if the flags name one.
+func (o *destination) writeFiles(cmd *cobra.Command, root string, files []rewrite.File) error {
+	writeStateFiles := repair.Write // it refuses to write while the kubelet runs
+	if o.dryRun {
+		writeStateFiles = repair.CheckWrite
+	}
+	switch {
+	case o.inPlace:
+		return writeStateFiles(cmd.Context(), root, files)
+	case len(files) == 0, o.out == "", o.out == stdoutPath && o.dryRun:
+		return nil
 	}
 	file := &files[0]
 	file.Path, file.Old = o.out, nil // a nil Old says that the output does not exist yet
@@ -110,15 +136,22 @@ func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error
 		file.Written = err == nil
 		return err
 	}
-	if _, err := os.Lstat(o.out); err == nil { // the output exists, so Old must be the content that is replaced
+	dir, _ := filepath.Split(o.out)
+	if _, err := os.Stat(dir + "."); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%q cannot be written, because the directory %q does not exist", o.out, filepath.Clean(dir))
+	}
+	if _, err := os.Lstat(o.out); !errors.Is(err, fs.ErrNotExist) { // Old must be the content that is replaced
 		existing, err := new(input.Reader).ReadFile(o.out, nil)
 		if err != nil {
 			return err
 		}
 		file.Old = orEmpty(existing.Bytes) // not nil, even for an empty file
 	}
-	if _, isStateFile := rewrite.KubeletDir(o.out); isStateFile { // repair.Write refuses to write while the kubelet runs
-		return repair.Write(cmd.Context(), "" /* root */, files)
+	if _, isStateFile := rewrite.KubeletDir(o.out); isStateFile {
+		return writeStateFiles(cmd.Context(), "" /* root */, files)
+	}
+	if err := rewrite.CheckOutput(o.out); err != nil || o.dryRun {
+		return err
 	}
 	return rewrite.WriteOutput(file)
 }

@@ -2,8 +2,14 @@ package command
 
 import (
 	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // exitCode is an outcome, or the code for a usage error or an interrupt.
@@ -65,4 +71,19 @@ func exitAfterWrite(code exitCode, writeErr error) error {
 		return asUndecided(writeErr)
 	}
 	return exitWith(code)
+}
+
+// printError prints err on standard error. Unlike printNote, it keeps the lines of the message apart.
+func printError(cmd *cobra.Command, err error) {
+	fmt.Fprintf(cmd.ErrOrStderr(), "ckpt: %s\n", errorText(err))
+}
+
+// errorText returns the message of err, made safe for a terminal. ckpt's own line breaks stay. ckpt quotes the user's text
+// in its messages, but the system's errors have their paths as they are, so those are escaped here.
+func errorText(err error) string {
+	text := err.Error()
+	if system, ok := errors.AsType[*fs.PathError](err); ok {
+		text = strings.ReplaceAll(text, system.Path, termtext.Sanitize(system.Path))
+	}
+	return termtext.SanitizeLines(text)
 }

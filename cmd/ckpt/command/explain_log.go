@@ -24,6 +24,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/logscan"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/text/charset"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // scanLog searches blob, a file or its start, for known messages. It returns nil if blob is no log, as for an archive
@@ -164,7 +165,7 @@ func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handl
 		}
 		log, err := o.readLog(cmd, path)
 		if err != nil {
-			return true, asUndecided(fmt.Errorf("%s: %w", report.DisplayName(path), err))
+			return true, asUndecided(fmt.Errorf("%s: %w", termtext.Sanitize(report.DisplayName(path)), err))
 		}
 		if log == nil {
 			notLogs = append(notLogs, path)
@@ -212,7 +213,7 @@ func (o *explainOptions) explainLogs(cmd *cobra.Command, logs []report.File, pla
 	isThisMachine := place.Root == "" && place.Archive == nil
 	noKubeletHere := isThisMachine && errors.Is(nodeErr, host.ErrNoKubelet)
 	if !noKubeletHere {
-		printNote(cmd, "the node was not checked: "+nodeErr.Error())
+		printError(cmd, fmt.Errorf("the node was not checked: %w", nodeErr))
 	}
 	return err
 }

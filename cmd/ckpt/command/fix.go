@@ -82,7 +82,7 @@ about those files.`,
 	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
 	f.BoolVar(&o.allowLoss, "allow-loss", false, "allow changes and restarts that may take CPUs, memory or devices from running pods")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show the plan, but change nothing")
-	f.BoolVar(&o.undo, "undo", false, "restore the files that the last fix changed")
+	f.BoolVar(&o.undo, "undo", false, "restore the files that the last fix or migration changed")
 	f.BoolVar(&o.boot, "boot", false, "repair without asking, but only if no pod has run since the machine booted")
 	f.BoolVar(&o.reseal, "reseal", false, "keep your edit of the named file, and compute new checksums")
 	cmd.MarkFlagsMutuallyExclusive("boot", "undo")
@@ -122,7 +122,7 @@ func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 	exit, hasCode := errors.AsType[*exitError](err)
 	lacksMessage := hasCode && exit.err == nil // such an error only carries an exit code
 	if err != nil && !lacksMessage {
-		printNote(cmd, err.Error())
+		printError(cmd, err)
 	}
 	return nil
 }
@@ -180,15 +180,11 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 }
 
 // makePlan plans a repair, or an undo with --undo. The plan covers the given files. If there are none, it covers the whole
-// node that where describes. The caller must have checked that an undo has at most one file.
+// node that where describes.
 func (o *fixOptions) makePlan(cmd *cobra.Command, job *repair.Job, where host.Options, files []string) (repair.Plan, error) {
 	if o.undo {
-		onlyFile := "" // undo the last fix for all its files
-		if len(files) > 0 {
-			onlyFile = files[0]
-		}
 		host.AwaitInput(where)
-		plan, err := repair.Undo(cmd.Context(), o.request(where), onlyFile)
+		plan, err := repair.Undo(cmd.Context(), o.request(where), files)
 		return plan, asUndecided(err)
 	}
 	if len(files) > 0 {

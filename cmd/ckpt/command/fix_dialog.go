@@ -360,7 +360,7 @@ func (o *fixOptions) logToJournal(job *repair.Job, jobErr error) {
 	_ = report.WriteFixed(&text, f, report.Options{})
 	_ = writeRows(&text, rowsToStart(job), report.Options{})
 	if f.Err != nil {
-		text.WriteString(termtext.SanitizeLines(f.Err.Error()))
+		text.WriteString(errorText(f.Err))
 	}
 	for line := range strings.Lines(text.String()) {
 		o.env.Journal(strings.TrimSuffix(line, "\n"))

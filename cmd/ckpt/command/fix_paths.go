@@ -3,14 +3,12 @@ package command
 import (
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host"
-	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
@@ -24,15 +22,17 @@ func (o *fixOptions) resolvePaths(cmd *cobra.Command) (files []string, err error
 		return o.paths, nil
 	}
 	dir := o.paths[0]
-	found, err := onlyNode(cmd, o.root, dir)
-	switch {
-	case err != nil:
+	found, err := writableNodeIn(cmd, o.root, dir)
+	if err != nil {
 		return nil, err
-	case found == nil || (found.Bare && found.Archive == nil): // no node, or only a copy of the kubelet's directory
-		o.kubeletDir = found
-		return o.stateFilesIn(cmd, dir)
-	case found.Archive != nil:
-		return nil, fmt.Errorf("the node in %q is in an archive: run ckpt fix on the node itself", dir)
+	}
+	if found == nil || found.Bare { // no node, or only a copy of the kubelet's directory
+		files, err = o.filesIn(cmd, dir)
+		if err == nil && !o.undo {
+			o.kubeletDir = found
+			printNote(cmd, dir+" is not a whole node, so each file is checked alone and is not adapted to a machine")
+		}
+		return files, err
 	}
 	o.paths = nil // from here on, this is a fix of the whole node
 	if o.root == "" && found.Root != "" {
@@ -65,32 +65,6 @@ func (o *fixOptions) fixKubeletDir(cmd *cobra.Command, job *repair.Job, where ho
 	return exitAfterWrite(result.Outcome, err)
 }
 
-// stateFilesIn returns the state files in a directory that is not a whole node, and prints a note that each file is
-// checked alone. It fails if the directory has no such files. It also fails with --undo, which takes a node or one file.
-func (o *fixOptions) stateFilesIn(cmd *cobra.Command, dir string) (files []string, err error) {
-	if o.undo {
-		return nil, asUndecided(fmt.Errorf("%q is not the directory of a node: name the file to restore, as in ckpt fix --undo %s",
-			dir, path.Join(dir, "FILE")))
-	}
-	for item := range o.newReader(cmd).Expand([]string{dir}) {
-		if _, err := item.Load(nil); err != nil {
-			return nil, asUndecided(err)
-		}
-		files = append(files, item.Name)
-	}
-	if files == nil {
-		return nil, asUndecided(fmt.Errorf("%q has no state files", dir))
-	}
-	printNote(cmd, dir+" is not a whole node, so each file is checked alone and is not adapted to a machine")
-	return files, nil
-}
-
-// isDirectory reports whether a PATH argument is a directory.
-func (o *fixOptions) isDirectory(cmd *cobra.Command, name string) bool {
-	info, err := o.newReader(cmd).Stat(name)
-	return name != input.Stdin && err == nil && info.IsDir()
-}
-
 // checkIsPlainFile returns an error if one of the files to repair is something that ckpt fix cannot replace.
 func (o *fixOptions) checkIsPlainFile(cmd *cobra.Command, name string) error {
 	switch {
@@ -99,7 +73,7 @@ func (o *fixOptions) checkIsPlainFile(cmd *cobra.Command, name string) error {
 	case o.isDirectory(cmd, name):
 		return asUndecided(fmt.Errorf("%q is a directory: give it to ckpt fix as the only PATH", name))
 	case host.IsArchive(name):
-		return fmt.Errorf("%q is an archive: run ckpt fix on the node", name)
+		return archiveError(cmd, name)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -16,6 +17,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -27,6 +31,8 @@ type migrateSummary struct {
 	SchemaVersion int             `json:"schemaVersion"`
 	DryRun        bool            `json:"dryRun"`
 	Files         []*migratedFile `json:"files"`
+
+	undo string // the command that takes the migration back; "" if there is none
 }
 
 // migratedFile is one file of ckpt migrate: its converted bytes, what the conversion loses, and whether it was written.
@@ -42,9 +48,10 @@ type migratedFile struct {
 	Losses      []migrate.Loss    `json:"losses"`  // data of the source that the target does not get
 	Gaps        []migrate.Loss    `json:"gaps"`    // values that the target needs and the source lacks
 	Differences []kubelet.Change  `json:"differences"`
-	Findings    []kubelet.Finding `json:"findings"` // the errors and warnings of the source
-	Then        []kubelet.Finding `json:"then"`     // the findings that only the result has
-	Verdict     kubelet.Outcome   `json:"verdict"`  // what the target does with the result
+	Findings    []kubelet.Finding `json:"findings"`          // the errors and warnings of the source
+	Then        []kubelet.Finding `json:"then"`              // the findings that only the result has
+	Verdict     kubelet.Outcome   `json:"verdict"`           // what the target does with the result
+	Warning     string            `json:"warning,omitempty"` // says that the target will not or may not start with the result
 	Written     bool              `json:"written"`
 	Backup      string            `json:"backup,omitempty"`
 	Restored    bool              `json:"restored,omitempty"` // the write was rolled back
@@ -55,7 +62,9 @@ type migratedFile struct {
 	source, result kubelet.Verdict
 	old, new       []byte   // the source (nil if followRename has chosen a new file), and the result
 	code           exitCode // exitGood unless reading or converting the file has failed
-	fix            string   // the step that repairs a broken source
+	writeFailed    bool     // Error is about the destination, and is also the command's own error
+	// These are rows below Error.
+	cause, fix, next string
 
 	writerGates        map[string]bool // the target's feature gates that differ from its defaults
 	betterGates        map[string]bool // further gates with which less would be lost, or nil
@@ -64,9 +73,17 @@ type migratedFile struct {
 
 func (f *migratedFile) losesData() bool { return len(f.Losses) > 0 || len(f.Gaps) > 0 }
 
+// hasNewError reports whether the converted file has an error that its source did not have.
+func (f *migratedFile) hasNewError() bool {
+	return finding.FirstOfSeverity(f.Then, finding.Error) != nil
+}
+
 // writeText says for each file whether and how it was converted.
 func (s *migrateSummary) writeText(p *page.Page) {
 	for _, f := range s.Files {
+		if f.writeFailed && !s.DryRun { // the command's error says why, once for all files
+			continue
+		}
 		writer := "as kubelet " + f.Release + " writes it"
 		if len(f.writerGates) > 0 {
 			writer += " with " + judgement.GateNames(f.writerGates)
@@ -74,8 +91,9 @@ func (s *migrateSummary) writeText(p *page.Page) {
 		var sentence string
 		var rows output.Rows
 		switch {
-		case f.Error != "":
+		case f.Error != "" && !f.writeFailed:
 			sentence = " was not migrated: " + f.Error
+			rows.Add("cause", f.cause)
 		case f.Unused != "":
 			sentence = " is left as it is: " + f.Unused
 		case f.Same:
@@ -95,11 +113,12 @@ func (s *migrateSummary) writeText(p *page.Page) {
 			rows.Add("change", words.Few(collections.MapSlice(f.Differences, edits.File{Kind: f.Kind}.Change))...)
 		}
 		addFindings(&rows, "after", f.Then)
-		if f.hasNewError() {
-			rows.Add("warning", "kubelet "+f.Release+" may not start with the result; to prepare a node, run there: sudo ckpt fix --kubelet "+f.Release)
+		if f.Warning != "" {
+			rows.Add("warning", f.Warning+"; to prepare a node, run there: sudo ckpt fix --kubelet "+f.Release)
 		}
 		rows.Add("fix", f.fix)
-		rows.Add("note", f.Info)
+		rows.Add("next", f.next)
+		rows.Add("note", f.Info, f.noteOnGate())
 		if f.Restored {
 			rows.Add("note", "this migration was undone, because another file could not be written")
 		} else if f.Written && f.Out != stdoutPath {
@@ -108,6 +127,37 @@ func (s *migrateSummary) writeText(p *page.Page) {
 		rows.Add("backup", f.Backup)
 		p.Answer(page.Strong, report.DisplayName(f.File)+sentence+".", rows...)
 	}
+	if s.undo != "" {
+		p.Line(page.Span{Text: "To undo this migration, run: " + s.undo})
+	}
+}
+
+// noteOnGate names the feature gate without which the target does not read this kind of file. It returns "" if that gate is
+// on by default.
+func (f *migratedFile) noteOnGate() string {
+	gate := map[kubelet.Kind]string{kubelet.DRA: startup.GateDRA, kubelet.Allocated: startup.GateInPlaceResize}[f.Kind]
+	isRead := f.new != nil && f.Unused == ""
+	if gate == "" || !isRead || !slices.Contains(startup.Releases(), f.Release) || config.GateOn(f.Release, gate, nil /* configured */) {
+		return ""
+	}
+	return "kubelet " + f.Release + " reads this file only with the feature gate " + gate + ", which is off by default"
+}
+
+// undoCommand returns the command that takes back a migration that ckpt-fix.log records. Otherwise it returns "".
+func (o *migrateOptions) undoCommand(files []*migratedFile) string {
+	path, isLogged := o.source.path, o.inPlace
+	if o.out != "" {
+		path = o.out
+		_, isLogged = rewrite.KubeletDir(o.out)
+	}
+	if !isLogged || !slices.ContainsFunc(files, func(f *migratedFile) bool { return f.Written && !f.Restored }) {
+		return ""
+	}
+	command := "ckpt fix --undo " + termtext.ShellPath(path)
+	if o.env.runsUnderSudo() {
+		return "sudo " + command
+	}
+	return command
 }
 
 // describeLosses returns a line for each reason, with the first few fields that it applies to.

@@ -4,24 +4,19 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 	"github.com/kubeckpt/ckpt/migrate"
 )
-
-// otherFileName maps each name of the pods' state file to the other: 1.33 renamed it, and no kubelet reads both.
-var otherFileName = map[string]string{startup.PodStatusManager: startup.AllocatedPods, startup.AllocatedPods: startup.PodStatusManager}
 
 // stateFileAt finds out from the end of path which of the kubelet's state files it is. It reports false if path does
 // not end in the name of any of them.
@@ -39,7 +34,7 @@ func stateFileAt(path string) (kubelet.File, bool) {
 // release must write the file under the other name.
 //
 // stateFile says which of the kubelet's files f is, and earlier are the files that were converted before f.
-func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFile kubelet.File, earlier []*migratedFile) {
+func (o *migrateOptions) followRename(f *migratedFile, stateFile kubelet.File, earlier []*migratedFile) {
 	// With --format, the conversion chooses the release. If that conversion has failed, release is empty.
 	release := cmp.Or(o.to.Release, f.Release)
 	isSkipped := f.Unused != ""
@@ -48,7 +43,7 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 	}
 	targetReadsIt := stateFile.Span.Has(release)
 	isConverted := f.code == exitGood
-	otherName, wasRenamed := otherFileName[stateFile.Name]
+	otherName, wasRenamed := startup.OtherName[stateFile.Name]
 	if !wasRenamed { // this file has only ever had one name
 		if isConverted && !targetReadsIt {
 			f.markUnusedAndLost("kubelet " + release + " keeps no such file")
@@ -57,7 +52,7 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 		return
 	}
 	otherPath := strings.TrimSuffix(f.File, stateFile.Name) + otherName
-	if _, err := os.Lstat(otherPath); errors.Is(err, fs.ErrNotExist) {
+	if _, err := o.source.reader.Stat(otherPath); host.IsMissing(err) {
 		if isConverted && !targetReadsIt { // the result becomes a new file with the name that the target reads
 			f.Out, f.old = otherPath, nil
 			f.Info = fmt.Sprintf("kubelet %s keeps this in %s; %s stays as it is", release, otherName, stateFile.Name)
@@ -68,7 +63,7 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 	if targetReadsIt {
 		o.checkOtherFileIsOlder(f, otherPath, otherName)
 	} else {
-		o.deferToOtherFile(r, f, otherPath, fmt.Sprintf("kubelet %s reads %s instead, which ", release, otherName))
+		o.deferToOtherFile(f, otherPath, fmt.Sprintf("kubelet %s reads %s instead, which ", release, otherName))
 	}
 }
 
@@ -81,9 +76,9 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 // migration of a whole directory needs no such guard, because it compares the two files.
 func (o *migrateOptions) checkOtherFileIsOlder(f *migratedFile, otherPath, otherName string) {
 	// order is negative if f is older than the other file, and 0 if both have the same time.
-	order, err := compareModTimes(f.File, otherPath)
+	order, err := compareModTimes(o.source.reader, f.File, otherPath)
 	otherMayBeCurrent := err == nil && order <= 0
-	isRewrittenAlone := !o.isDir && !f.Same && f.code == exitGood
+	isRewrittenAlone := !o.source.isDir && !f.Same && f.code == exitGood
 	if isRewrittenAlone && otherMayBeCurrent {
 		const reason = "it lies beside this file and is not older: migrate the directory, which compares them"
 		f.Losses = append(f.Losses, migrate.Loss{Path: otherName, Reason: reason})
@@ -96,10 +91,9 @@ func (o *migrateOptions) checkOtherFileIsOlder(f *migratedFile, otherPath, other
 // Nothing is lost if both files convert to the same bytes, or if the other file is good and newer. Otherwise f's
 // content counts as lost, unless f could not be converted and so already has an error. reasonPrefix starts the sentence
 // that tells the user why f is skipped.
-func (o *migrateOptions) deferToOtherFile(r *input.Reader, f *migratedFile, otherPath, reasonPrefix string) {
-	order, statErr := compareModTimes(f.File, otherPath)
-	content, readErr := r.ReadFile(otherPath, nil)
-	other := o.convertFile(otherPath, content.Bytes, readErr)
+func (o *migrateOptions) deferToOtherFile(f *migratedFile, otherPath, reasonPrefix string) {
+	order, statErr := compareModTimes(o.source.reader, f.File, otherPath)
+	other := o.convertFile(otherPath)
 	otherIsNewer := order < 0
 	isConverted := f.code == exitGood
 	switch {
@@ -112,17 +106,18 @@ func (o *migrateOptions) deferToOtherFile(r *input.Reader, f *migratedFile, othe
 	case isConverted:
 		f.markUnusedAndLost(reasonPrefix + "differs, and is broken or not newer")
 		if len(f.Losses) > 0 {
+			stale := o.source.shown(otherPath)
 			f.Info = fmt.Sprintf("to keep this file's state, run `mv -n %s %s` and migrate again",
-				termtext.ShellWord(otherPath), termtext.ShellWord(otherPath+".stale"))
+				termtext.ShellWord(stale), termtext.ShellWord(stale+".stale"))
 		}
 	}
 }
 
 // compareModTimes returns -1, 0 or +1 if file a is older than, as old as, or newer than file b.
-func compareModTimes(a, b string) (int, error) {
-	x, errA := os.Stat(a)
-	y, errB := os.Stat(b)
-	if err := errors.Join(errA, errB); err != nil {
+func compareModTimes(r *input.Reader, a, b string) (int, error) {
+	x, errA := r.Stat(a)
+	y, errB := r.Stat(b)
+	if err := cmp.Or(errA, errB); err != nil {
 		return 0, err
 	}
 	return x.ModTime().Compare(y.ModTime()), nil
@@ -133,7 +128,7 @@ func compareModTimes(a, b string) (int, error) {
 func (f *migratedFile) markUnused(why string) {
 	f.Unused = why
 	f.Losses, f.Gaps, f.Differences = nil, nil, nil
-	f.Findings, f.Then = nil, nil
+	f.Findings, f.Then, f.Warning = nil, nil, ""
 	f.Error, f.fix, f.code = "", "", exitGood
 	f.betterGates, f.betterGatesKeepAll = nil, false
 }

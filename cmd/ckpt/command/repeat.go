@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
-	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // repeatFlags are --write and --every.
@@ -54,7 +53,7 @@ func (r *repeatFlags) run(cmd *cobra.Command, paths []string, isText bool, answe
 			return answerErr
 		}
 		if exit, ok := errors.AsType[*exitError](answerErr); ok && exit.err != nil { // it has a message, and not just a code
-			printNote(cmd, exit.Error())
+			printError(cmd, exit)
 		}
 		select {
 		case <-cmd.Context().Done():
@@ -83,7 +82,7 @@ func (r *repeatFlags) answerOnce(cmd *cobra.Command, isText bool, answer func() 
 	}
 	failedSilently := answerErr != nil && text.Len() == 0
 	if failedSilently && isText { // otherwise the old answer in the file would pass for a new one
-		fmt.Fprintf(&text, "No answer: %s\n", termtext.Sanitize(answerErr.Error()))
+		fmt.Fprintf(&text, "No answer: %s\n", errorText(answerErr))
 	}
 	if text.Len() == 0 {
 		return answerErr, nil

@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-
-	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // Env is the environment of a command: its standard streams, variables, terminal and journal. Tests supply their own.
@@ -123,7 +121,7 @@ func runUntil(ctx context.Context, env Env, args []string) int {
 	}
 	exit := toExitError(ctx, cmd, err)
 	if exit.err != nil {
-		fmt.Fprintf(cmd.ErrOrStderr(), "ckpt: %s\n", termtext.SanitizeLines(exit.err.Error()))
+		printError(cmd, exit.err)
 	}
 	return int(exit.code)
 }

@@ -196,7 +196,7 @@ type unreadError struct {
 // with the last such error, and keeps no others. So add prints the previous error, which err replaces, as a note.
 func (e *unreadError) add(cmd *cobra.Command, err error) {
 	if e.last != nil {
-		printNote(cmd, e.last.Error())
+		printError(cmd, e.last)
 	}
 	e.last = err
 	e.parts++

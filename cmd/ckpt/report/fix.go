@@ -85,7 +85,7 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 		writeGroup(p, answer, rows)
 	case f.Undo && len(f.Files) > 0:
 		f.describeSteps(p, &rows, nil /* node */, o)
-		p.Answer(page.Plain, "The last fix can be undone.", rows...)
+		p.Answer(page.Plain, "The last "+f.whatIsUndone()+" can be undone.", rows...)
 	default: // single files, or nothing to undo; there is no common first line, and each file gets a sentence of its own
 		f.describeSteps(p, &rows, nil /* node */, o)
 		p.Rows(rows...)
@@ -156,9 +156,9 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 		case c.Left != "":
 			c.writeRefusal(p, o)
 		case f.Undo && c.New == nil:
-			rows.Add("change", c.File+": delete the file, because it did not exist before the last fix")
+			rows.Add("change", c.File+": delete the file, because it did not exist before the last "+f.whatIsUndone())
 		case f.Undo:
-			rows.Add("change", c.File+": restore the version from before the last fix")
+			rows.Add("change", c.File+": restore the version from before the last "+f.whatIsUndone())
 		case c.Steps == nil && remedy.LacksNode(c.Change):
 			p.Answer(page.Good, c.File+": nothing to fix (not checked against a node).", note...)
 		case c.Steps == nil: // the plan has no change for this file
@@ -172,9 +172,20 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 		}
 	}
 	addChangeRows(rows, ofNode, node)
-	if f.Undo && len(f.Files) > 0 {
+	if f.Undo && len(f.Files) > 0 && !f.undoesMigration() {
 		rows.Add("note", "the problems that the last fix repaired will return, so the kubelet may not start")
 	}
+}
+
+func (f *Fix) undoesMigration() bool {
+	return len(f.Files) > 0 && remedy.UndoesMigration(f.Files[0].Change)
+}
+
+func (f *Fix) whatIsUndone() string {
+	if f.undoesMigration() {
+		return "migration"
+	}
+	return "fix"
 }
 
 func (c *Fixed) writeRefusal(p *page.Page, o Options) {

@@ -109,6 +109,8 @@ func (f *Fix) backupRows() (rows output.Rows) {
 		switch {
 		case c.Backup == "":
 			continue
+		case f.undoesMigration():
+			rows.Add("backup", "the migrated version was saved as "+c.Backup)
 		case f.Undo: // the path alone could be taken for the backup that was put back
 			rows.Add("backup", "the repaired version was saved as "+c.Backup)
 		default:

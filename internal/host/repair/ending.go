@@ -58,11 +58,7 @@ func (j *Job) Conclude(ctx context.Context, jobErr error) error {
 
 // ConcludeWithoutPlan is like Conclude for a job that could not be planned because of planErr. files are those that the user has named.
 func (j *Job) ConcludeWithoutPlan(ctx context.Context, r Request, files []string, planErr error) error {
-	name := ""
-	if len(files) > 0 {
-		name = files[0]
-	}
-	o, _, _, err := r.ownerToUndo(name)
+	o, _, _, err := r.ownerToUndo(files[:min(len(files), 1)])
 	if err != nil || !o.isNode || j.Boot {
 		return planErr
 	}

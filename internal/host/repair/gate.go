@@ -61,8 +61,8 @@ func (r Request) acceptsHarmOf(ofFile *assess.Result, isUsersChoice bool) bool {
 
 // finishesUndo reports whether an undo only has to start the kubelet for earlierRun, which may be nil. That is so if the earlier
 // undo was killed after its writes, or if it has held the start back and the user now accepts the risk.
-func (r Request) finishesUndo(earlierRun *pending, dir *rewrite.Dir, onlyPath string) bool {
-	return earlierRun.isWrittenUndo(dir, onlyPath) && (!earlierRun.Held || r.AllowLoss)
+func (r Request) finishesUndo(earlierRun *pending, dir *rewrite.Dir, only rewrite.Selection) bool {
+	return earlierRun.isWrittenUndo(dir, only) && (!earlierRun.Held || r.AllowLoss)
 }
 
 // passGate decides whether the job may take the wanted steps on a service in this phase. It goes by the forecast for the whole

@@ -50,11 +50,13 @@ func ownerOf(where host.Options, name string) (o owner, onNode string, err error
 // oldLogDir returns the directory of file if it has a log, and otherwise "". Earlier releases kept the log beside a named file.
 func oldLogDir(root, file string) string {
 	path, err := resolvePath(root, file)
-	if err != nil {
-		return ""
-	}
-	if info, err := os.Lstat(filepath.Join(filepath.Dir(path), rewrite.Log)); err != nil || !info.Mode().IsRegular() {
+	if err != nil || !hasLog(filepath.Dir(path)) {
 		return ""
 	}
 	return filepath.Dir(path)
+}
+
+func hasLog(dir string) bool {
+	info, err := os.Lstat(filepath.Join(dir, rewrite.Log))
+	return err == nil && info.Mode().IsRegular()
 }

@@ -29,18 +29,17 @@ type pending struct {
 	Held bool `json:"held,omitempty"`
 }
 
-// isWrittenUndo reports whether p, which may be nil, is from an undo that has restored all its files. If onlyPath is not "", that
-// file must be among them.
-func (p *pending) isWrittenUndo(dir *rewrite.Dir, onlyPath string) bool {
+// isWrittenUndo reports whether p, which may be nil, is from an undo that has restored all its files. One of them must be selected.
+func (p *pending) isWrittenUndo(dir *rewrite.Dir, only rewrite.Selection) bool {
 	if p == nil || len(p.Undo) == 0 {
 		return false
 	}
-	concernsFile := onlyPath == ""
+	concernsFile := false
 	for path, hash := range p.Undo {
 		if !dir.HasContent(path, hash) {
 			return false
 		}
-		concernsFile = concernsFile || rewrite.IsSamePlace(path, onlyPath)
+		concernsFile = concernsFile || only.Has(path)
 	}
 	return concernsFile
 }

@@ -168,7 +168,7 @@ func TestWhenAnUndoOnlyFinishesAnEarlierOne(t *testing.T) {
 			if err := c.run(n, j); err != nil {
 				t.Fatal(err)
 			}
-			if got := (Request{}).finishesUndo(readPending(j.kubelet()), j.openDir(), ""); got != c.want {
+			if got := (Request{}).finishesUndo(readPending(j.kubelet()), j.openDir(), nil); got != c.want {
 				t.Errorf("%s: got %t, want %t", c.name, got, c.want)
 			}
 		})

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -15,10 +17,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Undo returns a plan that takes back the last fix on the node of the request. If name is not "", it takes back only the last
-// fix of that file. If the log has nothing to undo, the plan's Unlogged lists the backups that the log does not know.
-func Undo(ctx context.Context, r Request, name string) (Plan, error) {
-	o, onNode, onlyPath, err := r.ownerToUndo(name)
+// Undo returns a plan that takes back the last fix or migration on the node of the request. With names, it takes back only the
+// last change of those files. If the log has nothing to undo, the plan's Unlogged lists the backups that the log does not know.
+func Undo(ctx context.Context, r Request, names []string) (Plan, error) {
+	o, onNode, only, err := r.ownerToUndo(names)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -28,21 +30,27 @@ func Undo(ctx context.Context, r Request, name string) (Plan, error) {
 	}
 	if o.isNode {
 		plan.oldLogDir = oldLogDir(o.root, cmp.Or(onNode, deviceFile))
+	} else if logDirs := r.logDirsOf(names); len(logDirs) > 0 {
+		plan.Dir, plan.oldLogDir = logDirs[0], logDirs[len(logDirs)-1]
 	}
 	dir := rewrite.Open(plan.Dir)
 	dir.Root, dir.OldLogDir = r.Where.Root, plan.oldLogDir
 	earlierRun := readPending(rewrite.Kubelet{Root: dir.Root, Dir: dir.Path})
-	if !r.finishesUndo(earlierRun, dir, onlyPath) {
-		plan.Files, err = dir.PlanUndo(onlyPath)
+	if !r.finishesUndo(earlierRun, dir, only) {
+		plan.Files, err = dir.PlanUndo(only)
 		if err == nil && len(plan.Files) == 0 {
-			plan.Unlogged, err = dir.UnloggedBackups(onlyPath)
+			plan.Unlogged, err = dir.UnloggedBackups(only)
 		}
 		if err != nil {
 			return Plan{}, err
 		}
 	}
 	for _, f := range plan.Files {
-		plan.Items = append(plan.Items, Item{Change: remedy.Change{File: filepath.Base(f.Path), New: f.New}, Path: f.Path})
+		change := remedy.Change{File: filepath.Base(f.Path), New: f.New}
+		if f.UndoesMigration {
+			change = remedy.UndoOfMigration(change)
+		}
+		plan.Items = append(plan.Items, Item{Change: change, Path: f.Path})
 	}
 	if o.isNode {
 		return r.withUndoForecast(ctx, plan, o.root)
@@ -50,23 +58,43 @@ func Undo(ctx context.Context, r Request, name string) (Plan, error) {
 	return plan, nil
 }
 
-// ownerToUndo returns the owner of the named file, the path by which a kubelet knows that file, and the path at which this
-// process reaches it. Without a name, it returns the node of the request.
-func (r Request) ownerToUndo(name string) (o owner, onNode, path string, err error) {
-	root := r.Where.Root
-	if name == "" {
-		dir, err := resolvePath(root, host.ReadLayout(r.Where).Dir)
-		return owner{dir: dir, isNode: true, root: root}, "", "", err
+// ownerToUndo returns the owner of the first named file, the path by which a kubelet knows that file, and the paths at which
+// this process reaches the files. Without names, it returns the node of the request.
+func (r Request) ownerToUndo(names []string) (o owner, onNode string, only rewrite.Selection, err error) {
+	if len(names) == 0 {
+		dir, err := resolvePath(r.Where.Root, host.ReadLayout(r.Where).Dir)
+		return owner{dir: dir, isNode: true, root: r.Where.Root}, "", nil, err
 	}
-	o, onNode, err = ownerOf(r.Where, name)
-	if err != nil {
-		return o, "", "", err
+	for _, name := range slices.Backward(names) { // o and onNode end up as those of the first file
+		o, onNode, err = ownerOf(r.Where, name)
+		if err != nil {
+			return o, "", nil, err
+		}
+		root := r.Where.Root
+		if o.isNode {
+			root, name = o.root, onNode
+		}
+		path, err := resolvePath(root, name)
+		if err != nil {
+			return o, "", nil, err
+		}
+		only = append(only, path)
 	}
-	if o.isNode {
-		root, name = o.root, onNode
+	return o, onNode, only, nil
+}
+
+// logDirsOf returns the directories that have a log for the named files, which belong to no node. A fix is logged beside its
+// file. A migration is logged in the kubelet's directory, which differs for the device file and for a link.
+func (r Request) logDirsOf(names []string) (dirs []string) {
+	for _, name := range names {
+		if dir, isStateFile := kubeletDirOf(r.Where.Root, name); isStateFile && hasLog(dir) {
+			dirs = collections.AppendUnique(dirs, dir)
+		}
+		if dir := oldLogDir(r.Where.Root, name); dir != "" {
+			dirs = collections.AppendUnique(dirs, dir)
+		}
 	}
-	path, err = resolvePath(root, name)
-	return o, onNode, path, err
+	return dirs
 }
 
 // withUndoForecast adds to a plan what the node's own kubelet will do with the restored files. An undo must work on a node that

@@ -11,22 +11,29 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/filestore"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
+
+// Selection has the paths of the files that an undo is limited to. An empty Selection stands for all files.
+type Selection []string
+
+// Has reports whether the file at path is selected.
+func (s Selection) Has(path string) bool {
+	return len(s) == 0 || slices.ContainsFunc(s, func(selected string) bool { return IsSamePlace(selected, path) })
+}
 
 // UnloggedBackups finds backups that the log does not list. The first release of ckpt made backups but kept no log, so its fixes
 // cannot be undone from the log, and the operator has to be pointed to the backup instead.
 //
 // The result maps the path of each state file to the path of its newest backup. A file is left out if that backup is in the log,
-// or has the same content as the file. If onlyPath is not "", just the file at that path is considered.
-func (d *Dir) UnloggedBackups(onlyPath string) (map[string]string, error) {
+// or has the same content as the file.
+func (d *Dir) UnloggedBackups(only Selection) (map[string]string, error) {
 	entries, err := d.readLog()
 	if err != nil {
 		return nil, err
 	}
-	var paths []string
-	if onlyPath != "" {
-		paths = []string{onlyPath}
-	} else {
+	paths := only
+	if len(only) == 0 {
 		for _, f := range kubelet.Files() {
 			paths = append(paths, filepath.Join(d.Path, f.Name))
 		}
@@ -110,14 +117,14 @@ func (d *Dir) FixedAtBoot(path string, current []byte) (fixed bool, revert *File
 
 // PlanUndo returns the writes that would take back the last logged change that has not been undone yet, or nil if there is
 // none. Each File has the present content as Old and the backup as New. PlanUndo fails if a file has changed since, or if
-// its backup is gone. If onlyPath is not "", just the file at that path is considered.
-func (d *Dir) PlanUndo(onlyPath string) ([]File, error) {
+// its backup is gone.
+func (d *Dir) PlanUndo(only Selection) ([]File, error) {
 	entries, err := d.readLog()
 	if err != nil {
 		return nil, err
 	}
 	for _, entry := range slices.Backward(d.fixesInEffect(entries)) {
-		files, err := d.planUndoOfEntry(entry, onlyPath)
+		files, err := d.planUndoOfEntry(entry, only)
 		if err != nil {
 			return nil, err
 		}
@@ -173,12 +180,17 @@ func removeUndone(fixes []Entry, undo Change) {
 	}
 }
 
-// planUndoOfEntry returns the writes that would take back the changes of one run, or only its change of onlyPath if that is
-// not "". There are none if the files already have their old content.
-func (d *Dir) planUndoOfEntry(entry Entry, onlyPath string) ([]File, error) {
+// planUndoOfEntry returns the writes that would take back one run's changes of the selected files. There are none if the
+// files already have their old content.
+func (d *Dir) planUndoOfEntry(entry Entry, only Selection) ([]File, error) {
 	var files []File
 	for _, change := range entry.Files {
-		if onlyPath != "" && !IsSamePlace(filepath.Join(d.Path, change.File), onlyPath) {
+		path := filepath.Join(d.Path, change.File)
+		source := path
+		if name, wasRenamed := startup.OtherName[filepath.Base(path)]; wasRenamed && change.isMigration() && change.Was == "" {
+			source = filepath.Join(filepath.Dir(path), name) // the user has named this file, and the migration has created the other
+		}
+		if !only.Has(path) && !only.Has(source) {
 			continue
 		}
 		undo, err := d.planUndoOf(change)
@@ -207,18 +219,18 @@ func (d *Dir) planUndoOf(change Change) (*File, error) {
 		return nil, err
 	}
 	if missing && existedBefore {
-		return nil, fmt.Errorf("%q was deleted after ckpt fix wrote it, so nothing was undone", path)
+		return nil, fmt.Errorf("%q was deleted after ckpt wrote it, so nothing was undone", path)
 	}
 	currentHash := ContentHash(current)
 	if currentHash == oldHash {
 		return nil, nil
 	}
 	if currentHash != newHash {
-		return nil, fmt.Errorf("%q has changed since ckpt fix wrote it, so nothing was undone\n"+
+		return nil, fmt.Errorf("%q has changed since ckpt wrote it, so nothing was undone\n"+
 			"an undo would discard that change; to see an earlier version, run ckpt diff with the file and one of its backups in %q",
 			path, backupDir(path))
 	}
-	undo := &File{Path: path, Old: current, Why: ReasonUndo} // without a New, it deletes the file
+	undo := &File{Path: path, Old: current, Why: ReasonUndo, UndoesMigration: change.isMigration()} // without a New, it deletes the file
 	if existedBefore {
 		undo.New, err = d.readBackup(path, oldHash)
 		if err != nil {

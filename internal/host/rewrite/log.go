@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kubeckpt/ckpt/filestore"
@@ -34,6 +35,8 @@ type Change struct {
 	// Resealed is set if the change has kept an edit by the user.
 	Resealed bool `json:"resealed,omitempty"`
 }
+
+func (c Change) isMigration() bool { return strings.HasPrefix(c.Why, ReasonMigration) }
 
 // LastFixOf returns the last change that ckpt fix made to the file with this base name. log has the entries of ckpt-fix.log, and
 // current is the content of the file now. The result is zero if that change was an undo, or if the file has changed since.

@@ -29,7 +29,6 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/filestore"
-	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
 // Log is the file beside the state files that lists what was replaced.
@@ -37,6 +36,9 @@ const Log = "ckpt-fix.log"
 
 // ReasonUndo is the Why of a change that takes an earlier one back.
 const ReasonUndo = "undo"
+
+// ReasonMigration starts the Why of a change that ckpt migrate makes. The release follows.
+const ReasonMigration = "ckpt migrate for kubelet "
 
 // BackupMark separates the file name from the time in the name of a backup.
 const BackupMark = ".ckpt-backup-"
@@ -57,6 +59,8 @@ type File struct {
 	Resealed bool   // New keeps an edit by the user
 	LogDir   string // the directory of the file's log, if that is not the Dir which replaces the file
 	Backup   string // the path of the backup of Old, once the file is replaced
+	// UndoesMigration is set if New is the content from before a migration.
+	UndoesMigration bool
 	// Written is set once New is in place, or may be, and Restored if Old was then put back.
 	Written, Restored bool
 }
@@ -159,17 +163,6 @@ func (d *Dir) replaceFile(f *File) error {
 	return err
 }
 
-// WriteOutput writes a result to a file that the user has named, after resolving the links in f.Path. It keeps a
-// backup as Replace does, but no log.
-func WriteOutput(f *File) (err error) {
-	f.Path, err = new(input.Reader).Resolve(f.Path)
-	if err != nil {
-		return err
-	}
-	err = Open(filepath.Dir(f.Path)).replaceFile(f)
-	return explainError(f.Path, err)
-}
-
 // writeBackup saves data as a new backup of the file at path, and returns the path of that backup. It deletes the oldest
 // backups of the file, so that at most maxEntries remain.
 func (d *Dir) writeBackup(path string, data []byte) (string, error) {
@@ -183,20 +176,27 @@ func (d *Dir) writeBackup(path string, data []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	older := backupsOf(name, allBackups) // oldest first
-	nameWithTime := name + BackupMark + time.Now().UTC().Format("20060102T150405Z")
-	backupName := nameWithTime
-	for n := 2; slices.Contains(older, backupName); n++ { // there may be several backups in one second
-		backupName = fmt.Sprintf("%s-%d", nameWithTime, n)
-	}
+	backupName, surplus := nextBackup(name, backupsOf(name, allBackups))
 	if err := store.Write(backupName, data); err != nil {
 		return "", err
 	}
-	surplus := max(0, len(older)+1-maxEntries) // the new backup counts too
-	for _, oldBackup := range older[:surplus] {
+	for _, oldBackup := range surplus {
 		_ = store.Delete(oldBackup) // one backup too many does no harm
 	}
 	return store.Path(backupName), nil
+}
+
+const backupTime = "20060102T150405Z"
+
+// nextBackup returns the name for a new backup of the named file. older are its backups, oldest first, and surplus are
+// those that must go so that at most maxEntries remain.
+func nextBackup(name string, older []string) (backup string, surplus []string) {
+	nameWithTime := name + BackupMark + time.Now().UTC().Format(backupTime)
+	backup = nameWithTime
+	for n := 2; slices.Contains(older, backup); n++ { // there may be several backups in one second
+		backup = fmt.Sprintf("%s-%d", nameWithTime, n)
+	}
+	return backup, older[:max(0, len(older)+1-maxEntries)] // the new backup counts too
 }
 
 // rollBack puts back the old state of files that were already written, and sets Restored in each File for which that
@@ -253,12 +253,13 @@ func (d *Dir) readFile(path string) ([]byte, error) {
 // explainError turns an error in reading or writing the file at path into a message for the user. The message names the
 // file once, and says what to do if that is known. It returns nil if err is nil.
 func explainError(path string, err error) error {
+	_, isBadName := errors.AsType[*filestore.InvalidKeyError](err)
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, errChanged):
 		return fmt.Errorf("%q has changed since it was read; repeat your ckpt command", path)
-	case filestore.ValidateKey(filepath.Base(path)) != nil:
+	case isBadName:
 		return fmt.Errorf("%q cannot be written, because ckpt does not support its name\n"+
 			"a name may contain only letters, digits, '-', '_' and '.', and must begin and end with a letter or digit", path)
 	case errors.Is(err, syscall.EACCES):

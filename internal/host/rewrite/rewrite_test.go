@@ -58,7 +58,7 @@ func TestReplaceAndUndo(t *testing.T) {
 			t.Errorf("backup %s", f.Backup)
 		}
 	}
-	last, err := d.PlanUndo("")
+	last, err := d.PlanUndo(nil)
 	if err != nil || len(last) != 2 {
 		t.Fatal(last, err)
 	}
@@ -83,7 +83,7 @@ func TestUndoNeedsIntactBackup(t *testing.T) {
 			if err := spoil(files[0].Backup); err != nil {
 				t.Fatal(err)
 			}
-			last, err := d.PlanUndo("")
+			last, err := d.PlanUndo(nil)
 			if err == nil {
 				err = d.Replace(last)
 			}
@@ -138,7 +138,7 @@ func TestMakeAndUndo(t *testing.T) {
 	if got, err := os.ReadFile(lost.Path); string(got) != "new" {
 		t.Error(string(got), err)
 	}
-	last, err := d.PlanUndo("")
+	last, err := d.PlanUndo(nil)
 	if err == nil {
 		err = d.Replace(last)
 	}
@@ -146,7 +146,7 @@ func TestMakeAndUndo(t *testing.T) {
 		t.Error("not undone", err)
 	}
 	check(t, files[0].Path, "old")
-	if last, err := d.PlanUndo(""); last != nil || err != nil {
+	if last, err := d.PlanUndo(nil); last != nil || err != nil {
 		t.Error(last, err)
 	}
 }
@@ -160,14 +160,14 @@ func TestChangedSince(t *testing.T) {
 	}
 	check(t, files[0].Path, "old")
 	check(t, files[1].Path, "old")
-	if last, err := d.PlanUndo(""); last != nil || err != nil {
+	if last, err := d.PlanUndo(nil); last != nil || err != nil {
 		t.Error("undoes what was not done", last, err)
 	}
 	files[1].Old = []byte("old")
 	if err := errors.Join(d.Replace(files), os.WriteFile(files[0].Path, []byte("newer"), 0o640)); err != nil {
 		t.Fatal(err)
 	}
-	if last, err := d.PlanUndo(""); err == nil || !strings.Contains(err.Error(), "nothing was undone") {
+	if last, err := d.PlanUndo(nil); err == nil || !strings.Contains(err.Error(), "nothing was undone") {
 		t.Error(last, err)
 	}
 }
@@ -232,7 +232,7 @@ func TestCrashAnywhere(t *testing.T) {
 			t.Fatal("not completed")
 		}
 		for range 2 {
-			last, err := d.PlanUndo("")
+			last, err := d.PlanUndo(nil)
 			if err == nil {
 				err = d.Replace(last)
 			}
@@ -290,13 +290,13 @@ func TestUnloggedBackupIsNamedOnlyIfItDiffers(t *testing.T) {
 		if err := errors.Join(d.Replace(files), os.Remove(filepath.Join(d.Path, Log))); err != nil {
 			t.Fatal(err)
 		}
-		if found, err := d.UnloggedBackups(""); err != nil || len(found) != 1 {
+		if found, err := d.UnloggedBackups(nil); err != nil || len(found) != 1 {
 			t.Errorf("%s: got %v, %v; want its backup", name, found, err)
 		}
 		if err := os.WriteFile(files[0].Path, files[0].Old, 0o640); err != nil {
 			t.Fatal(err)
 		}
-		if found, err := d.UnloggedBackups(""); err != nil || len(found) != 0 {
+		if found, err := d.UnloggedBackups(nil); err != nil || len(found) != 0 {
 			t.Errorf("%s is the same as its backup: got %v, %v; want none", name, found, err)
 		}
 	}

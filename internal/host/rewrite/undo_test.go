@@ -25,7 +25,7 @@ func TestUndoAfterFailedRollback(t *testing.T) {
 			continue
 		}
 		stuck++
-		last, err := d.PlanUndo("")
+		last, err := d.PlanUndo(nil)
 		if err == nil {
 			err = d.Replace(last)
 		}
@@ -51,7 +51,7 @@ func TestUndoOfUnreadableNewFile(t *testing.T) {
 	if err := os.Mkdir(files[0].Path, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if last, err := d.PlanUndo(""); err == nil || !strings.Contains(err.Error(), "cpu_manager_state") {
+	if last, err := d.PlanUndo(nil); err == nil || !strings.Contains(err.Error(), "cpu_manager_state") {
 		t.Errorf("got %v, %v; want an error that names the file", last, err)
 	}
 }
@@ -81,7 +81,7 @@ func TestEachUndoTakesBackOneFix(t *testing.T) {
 			files := []File{{Path: file.Path, Old: []byte(current), New: []byte(next)}}
 			after := append(history, next)
 			if next == current || r.IntN(3) == 0 {
-				undo, err := d.PlanUndo("")
+				undo, err := d.PlanUndo(nil)
 				if len(history) == 1 && undo == nil && err == nil {
 					continue
 				}

@@ -16,6 +16,9 @@ var (
 		"a kubelet with the static policy does not start with this file (\"default cpuset cannot be empty\"); " + Fix}
 	CPUsUnassigned = Row{"cpu-in-no-set", Warning, "%s unassigned, which can mean offline, reserved with strict-cpu-reservation, or that an entry is missing",
 		"if these CPUs are neither reserved nor offline, a running pod may still use them; run ckpt fix on the node, which rebuilds missing entries from the containers"}
+	// CPUsDropped takes the place of CPUsUnassigned in the result of a migration that has lost the entries of those CPUs.
+	CPUsDropped = Row{"cpu-in-no-set", Error, "because of the loss, %s",
+		"a kubelet with the static policy does not start unless the file lists all of the machine's CPUs; " + Fix}
 )
 
 // notRestored is the hint for a file that contradicts itself.

@@ -60,9 +60,10 @@ type Change struct {
 	Waiting []string `json:"-"`
 
 	// The fields below are for single files. They are not exported, because the released type report.Fixed embeds Change.
-	refusal   *Refusal // set instead of Steps if the file cannot be fixed
-	lacksNode bool
-	note      string
+	refusal         *Refusal // set instead of Steps if the file cannot be fixed
+	lacksNode       bool
+	note            string
+	undoesMigration bool
 }
 
 // Lossy reports whether the change may take an assignment, such as CPUs, memory or a claim, from a pod. An operator has

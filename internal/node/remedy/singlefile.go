@@ -64,6 +64,15 @@ func WithNote(c Change, note string) Change {
 // NoteOf returns the remark from [WithNote], or "".
 func NoteOf(c Change) string { return c.note }
 
+// UndoOfMigration marks c as a change that takes back a migration, and not a fix.
+func UndoOfMigration(c Change) Change {
+	c.undoesMigration = true
+	return c
+}
+
+// UndoesMigration reports whether c comes from [UndoOfMigration].
+func UndoesMigration(c Change) bool { return c.undoesMigration }
+
 // NewSingleFile starts a change without steps for the file blob. o says how to read the file; its releases and gates are
 // ignored. names has the file's kind and the names of its pods.
 func NewSingleFile(blob []byte, o kubelet.Options, names edits.File) *SingleFile {

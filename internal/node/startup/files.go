@@ -41,3 +41,6 @@ func ReadsFile(stage string) bool {
 
 // StageReads reports whether a kubelet reads this state file in this stage.
 func StageReads(stage, file string) bool { return slices.Contains(StateFiles, StateFile{file, stage}) }
+
+// OtherName maps each name of the pods' state file to the other: 1.33 renamed it, and no kubelet reads both.
+var OtherName = map[string]string{PodStatusManager: AllocatedPods, AllocatedPods: PodStatusManager}
