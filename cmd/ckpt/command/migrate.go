@@ -41,18 +41,21 @@ migrate keeps a backup of each file that it replaces. To take back a migration
 in place, run ckpt fix --undo PATH.
 
 migrate refuses a corrupt file, and needs --allow-loss if data would be lost.
-It warns if the kubelet will not start with the result, even if the source had
-the same fault.
+It warns if the result itself would stop the kubelet, even if the source had the
+same fault. It does not check that the result fits the node.
 
-migrate does not check the node, and never stops or starts a kubelet. It refuses
-to replace a state file while the kubelet runs. To make only the changes that a
-node needs for another release, use ckpt fix --kubelet.
+migrate never stops or starts a kubelet, and refuses to replace a state file
+while the kubelet runs. To make only the changes that a node needs for another
+release, use ckpt fix --kubelet.
 
-Exit codes: 0 the files were migrated, or can be with --dry-run; 1 a file is
-corrupt, damaged or does not suit the release, or data would be lost; 2 wrong
-usage, such as an archive as PATH; 3 a file cannot be read, recognised or
-written, or its kubelet is running. With --allow-loss, exit code 1 can follow a
-write: the result was written, but the loss has caused an error in it.`,
+--dry-run checks the conversion. Together with -o or --in-place, it also checks
+that the result could be written there.
+
+Exit codes: 0 the files were migrated, or the dry run found no obstacle; 1 a
+file is corrupt, damaged or does not suit the release, or data would be lost;
+2 wrong usage, such as an archive as PATH; 3 a file cannot be read, recognised
+or written, or its kubelet is running. With --allow-loss, exit code 1 can follow
+a write: the loss has made the file inconsistent, so the kubelet may not start.`,
 		Example: `  ckpt migrate --kubelet 1.37 -o v3.json memory_manager_state
   ckpt migrate --format memory/v1 -o v1.json v3.json
   ckpt migrate --kubelet 1.35 --in-place cpu_manager_state
@@ -73,14 +76,14 @@ write: the result was written, but the loss has caused an error in it.`,
 // parseFlags validates the flags for migrating o.source. It sets the target o.to, and o.opts, the options for reading the
 // source files.
 func (o *migrateOptions) parseFlags(cmd *cobra.Command) (err error) {
+	if o.source.isDir && (o.out != "" || !o.inPlace && !o.dryRun) {
+		return errors.New("a directory is migrated in place: give --in-place or --dry-run, and no --output")
+	}
 	if err := cmp.Or(o.checkDestination(o.source.path), o.checkOutputIsNotSource(o.source.path)); err != nil {
 		return err
 	}
-	switch {
-	case o.source.isDir && o.out != "":
-		return errors.New("a directory is migrated with --in-place, not to --output")
-	case o.source.isDir && o.to.Format != "":
-		return errors.New("--format is for one file; a directory has files of several kinds")
+	if o.source.isDir && o.to.Format != "" {
+		return errors.New("--format is for one file; a directory has files of several kinds, so give --kubelet RELEASE")
 	}
 	if err := o.parseTarget(cmd); err != nil {
 		return err
@@ -143,12 +146,20 @@ func (o *migrateOptions) run(cmd *cobra.Command, args []string) (err error) {
 	if err := cmd.Context().Err(); err != nil {
 		return err
 	}
-	code, cause := o.writeIfAllowed(cmd, files)
+	summary := &migrateSummary{SchemaVersion: 1, DryRun: o.dryRun, Files: files}
+	code, cause := o.checkCanWrite(files)
+	if code == exitGood {
+		if cause = o.writeMigrated(cmd, files); cause != nil {
+			code, summary.writeFailed = exitUndecided, true
+		}
+	} else if !o.dryRun {
+		cause = errors.Join(cause, errors.New("nothing was written"))
+	}
 	// A new error in a converted file does not prevent the write, but still fails the command.
 	if code == exitGood && slices.ContainsFunc(files, (*migratedFile).hasNewError) {
 		code = exitBad
 	}
-	summary := &migrateSummary{SchemaVersion: 1, DryRun: o.dryRun, Files: files, undo: o.undoCommand(files)}
+	summary.undo = o.undoCommand(files)
 	for _, f := range files {
 		o.prepareForOutput(f)
 	}
@@ -195,22 +206,6 @@ func (o *migrateOptions) prepareForOutput(f *migratedFile) {
 	f.Differences = output.MaskChanges(f.Differences, o.showSecrets)
 }
 
-// writeIfAllowed writes the converted files, unless checkCanWrite forbids it. A dry run only checks the destination. It
-// returns the exit code so far, and the error to print, if any.
-func (o *migrateOptions) writeIfAllowed(cmd *cobra.Command, files []*migratedFile) (code exitCode, cause error) {
-	code, cause = o.checkCanWrite(files)
-	if code != exitGood && !o.dryRun {
-		cause = errors.Join(cause, errors.New("nothing was written"))
-	}
-	if code != exitGood {
-		return code, cause
-	}
-	if err := o.writeMigrated(cmd, files); err != nil {
-		return exitUndecided, err
-	}
-	return exitGood, nil
-}
-
 // checkCanWrite decides whether the converted files may be written. They may if every conversion has succeeded, and
 // either nothing is lost or --allow-loss is given. code is exitGood in that case, and otherwise the exit code of the
 // command. cause is the error to print if a loss forbids the write.
@@ -228,7 +223,7 @@ func (o *migrateOptions) checkCanWrite(files []*migratedFile) (code exitCode, ca
 }
 
 // writeMigrated writes the converted files, and records the outcome in each. It skips those that the target release
-// does not read, and those that would be replaced by the same content.
+// does not read, and those that would be replaced by the same content. A dry run only checks the destination.
 func (o *migrateOptions) writeMigrated(cmd *cobra.Command, all []*migratedFile) error {
 	var changes []rewrite.File
 	var changed []*migratedFile
@@ -246,7 +241,7 @@ func (o *migrateOptions) writeMigrated(cmd *cobra.Command, all []*migratedFile) 
 		f := changed[i]
 		f.Written, f.Restored, f.Backup = c.Written, c.Restored, c.Backup
 		if err != nil && !c.Written {
-			f.Error, f.writeFailed = err.Error(), true
+			f.Error = err.Error()
 		}
 	}
 	return err

@@ -32,7 +32,8 @@ type migrateSummary struct {
 	DryRun        bool            `json:"dryRun"`
 	Files         []*migratedFile `json:"files"`
 
-	undo string // the command that takes the migration back; "" if there is none
+	undo        string // the command that takes the migration back; "" if there is none
+	writeFailed bool
 }
 
 // migratedFile is one file of ckpt migrate: its converted bytes, what the conversion loses, and whether it was written.
@@ -62,7 +63,6 @@ type migratedFile struct {
 	source, result kubelet.Verdict
 	old, new       []byte   // the source (nil if followRename has chosen a new file), and the result
 	code           exitCode // exitGood unless reading or converting the file has failed
-	writeFailed    bool     // Error is about the destination, and is also the command's own error
 	// These are rows below Error.
 	cause, fix, next string
 
@@ -81,7 +81,7 @@ func (f *migratedFile) hasNewError() bool {
 // writeText says for each file whether and how it was converted.
 func (s *migrateSummary) writeText(p *page.Page) {
 	for _, f := range s.Files {
-		if f.writeFailed && !s.DryRun { // the command's error says why, once for all files
+		if s.writeFailed && !f.Written { // the command's error says why, once for all files
 			continue
 		}
 		writer := "as kubelet " + f.Release + " writes it"
@@ -91,7 +91,7 @@ func (s *migrateSummary) writeText(p *page.Page) {
 		var sentence string
 		var rows output.Rows
 		switch {
-		case f.Error != "" && !f.writeFailed:
+		case f.Error != "":
 			sentence = " was not migrated: " + f.Error
 			rows.Add("cause", f.cause)
 		case f.Unused != "":
@@ -101,6 +101,9 @@ func (s *migrateSummary) writeText(p *page.Page) {
 			rows.Add("checksum", fileanswer.StoredChecksums(&f.result)...)
 		case !f.Written && !s.DryRun:
 			sentence = fmt.Sprintf(" was not migrated from %s to %s", f.From, f.To)
+			if !f.losesData() {
+				sentence += ", because another file cannot be migrated"
+			}
 		default:
 			sentence = fmt.Sprintf(": %s → %s, %s", f.From, f.To, writer)
 			rows.Add("old checksum", fileanswer.StoredChecksums(&f.source)...)

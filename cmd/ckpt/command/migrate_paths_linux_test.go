@@ -137,7 +137,7 @@ func TestMigrateRefusesOnceUnderARunningKubelet(t *testing.T) {
 	before := stateBelow(t, ".")
 	for _, flags := range []string{"--in-place", "--in-place --dry-run"} {
 		code, out, errs := runCkpt(strings.Fields("migrate --kubelet 1.37 node " + flags)...)
-		if code != exitUndecided || strings.Count(out+errs, "stop it first") != 1 || strings.Contains(out+errs, `\x0a`) {
+		if code != exitUndecided || strings.Count(out+errs, "stop it first") != 1 || strings.Contains(out+errs, `\x0a`) || strings.Contains(out, "_state") {
 			t.Errorf("%s: exit code %d, want one plain refusal:\n%s%s", flags, code, out, errs)
 		}
 	}
