@@ -66,16 +66,10 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 // writePlan writes the steps of a prepared job, and their impact on running pods.
 func (o *fixOptions) writePlan(w io.Writer, job *repair.Job, show report.Options) error {
 	show.Asked.Release = strings.Join(o.releases, ",")
-	plan, impact := o.reportOfJob(job, nil /* jobErr */), job.Impact()
-	if err := report.WritePlan(w, plan, show); err != nil {
+	if err := report.WritePlan(w, o.reportOfJob(job, nil /* jobErr */), show); err != nil {
 		return err
 	}
-	if node := plan.Assessment; node != nil && len(plan.Files) > 0 && !plan.Refused { // that plan has listed the rejections
-		rejections, _ := node.Readmission()
-		impact = slices.DeleteFunc(impact, func(risk string) bool { return slices.Contains(rejections, risk) })
-	}
 	var rows output.Rows
-	rows.Add("impact", impact...)
 	rows.Add("warning", job.Warnings()...)
 	rows.Add("note", job.WhyNoStart())
 	if fix := job.Plan.Assessment; fix != nil && len(o.paths) > 0 && job.Needed() { // the user may have edited a named file on purpose
@@ -116,16 +110,16 @@ func (o *fixOptions) confirm(cmd *cobra.Command, job *repair.Job, keyboard io.Re
 		return false, nil
 	}
 	out := cmd.OutOrStdout()
-	if keyboard == nil { // there is nobody to ask, as in a script
-		command := termtext.Sanitize(job.Command) + " --yes"
-		fmt.Fprintln(out, "Nothing has been changed yet. To make these changes, run:", command)
-		return false, nil
+	canAsk := keyboard != nil // in a script, there is nobody to ask
+	if canAsk {
+		confirmed, canAsk = askToContinue(cmd, keyboard)
 	}
-	confirmed = askToContinue(cmd, keyboard)
-	if cmd.Context().Err() != nil {
+	switch {
+	case cmd.Context().Err() != nil:
 		return false, &exitError{exitInterrupted, errors.New("interrupted; nothing was changed")}
-	}
-	if !confirmed {
+	case !canAsk:
+		fmt.Fprintln(out, "Nothing has been changed yet. To make these changes, run:", termtext.Sanitize(job.Command)+" --yes")
+	case !confirmed:
 		fmt.Fprintln(out, nothingChanged)
 	}
 	return confirmed, nil
@@ -168,7 +162,7 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 	out := cmd.OutOrStdout()
 	result := o.reportOfJob(job, jobErr)
 	if o.output != "text" {
-		impact := job.Impact()
+		impact := result.Impact
 		for _, text := range impact {
 			printNote(cmd, "impact: "+text)
 		}
@@ -180,7 +174,8 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 				result.Files[i].Left = "left as it is, because --allow-loss is needed: " + strings.Join(impact, "; ")
 			}
 		}
-		return report.WriteFixJSON(output.WithImpact{Writer: out, Impact: job.Plan.RisksOfStart()}, result, show)
+		result.Impact = job.Plan.RisksOfStart() // a script may start the kubelet itself, so it gets every risk
+		return report.WriteFixJSON(out, result, show)
 	}
 	if job.Applied.Replanned && len(job.Plan.Files) == 0 {
 		printNote(cmd, "the node has changed, and no file needs a repair any more")
@@ -290,6 +285,7 @@ func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 		Undo:       o.undo,
 		DryRun:     o.dryRun,
 		Unlogged:   plan.Unlogged,
+		Impact:     job.Impact(),
 		// Refused hides the plan from the output. A plan that is refused only because restarting the kubelet is too risky
 		// is still shown, and jobErr then says what to do.
 		Refused: plan.Refused() && plan.Refusal != repair.RiskyRestart,
@@ -383,12 +379,13 @@ func (o *fixOptions) openKeyboard(cmd *cobra.Command) (keyboard io.Reader, done 
 	return nil, func() {}
 }
 
-// askToContinue asks whether to continue, and reports whether the answer is yes.
-func askToContinue(cmd *cobra.Command, keyboard io.Reader) bool {
+// askToContinue asks whether to continue, and reports whether the answer is yes. answered is false if nothing could be read, as
+// when sudo keeps the terminal to itself.
+func askToContinue(cmd *cobra.Command, keyboard io.Reader) (yes, answered bool) {
 	fmt.Fprint(cmd.OutOrStdout(), "Continue? [y/N] ")
 	answer, err := bufio.NewReader(keyboard).ReadString('\n')
-	if err != nil { // Ctrl-D leaves the cursor after the question
+	if err != nil { // the cursor is still after the question
 		fmt.Fprintln(cmd.OutOrStdout())
 	}
-	return slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer)))
+	return slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer))), answer != ""
 }

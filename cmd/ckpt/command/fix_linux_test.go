@@ -133,6 +133,9 @@ func TestFixAsks(t *testing.T) {
 			if err != nil || code != want || (string(now) == good) != (want == exitGood) || !strings.Contains(out.String(), "Continue? [y/N] ") {
 				t.Errorf("code %d, %v: %s%s", code, err, &out, &errs)
 			}
+			if strings.HasSuffix(out.String(), " --yes\n") != (answer == "") {
+				t.Errorf("want the command with --yes exactly if no answer could be read: %s", &out)
+			}
 		})
 	}
 }

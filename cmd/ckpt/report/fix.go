@@ -42,6 +42,9 @@ type Fix struct {
 	Err             error // why the fix did not finish
 	// Unlogged maps the path of a file to a backup that ckpt-fix.log does not list. An undo does not restore such backups.
 	Unlogged map[string]string
+	// Impact says what may go wrong when the kubelet starts with the planned files. The text of a node's plan also lists the
+	// losses in Assessment.
+	Impact []string
 }
 
 // Fixed is one file in the plan of ckpt fix: its change and backup, or what is wrong with it if it cannot be fixed.
@@ -103,8 +106,8 @@ func (f *Fix) describeSteps(p *page.Page, rows *output.Rows, node *assess.Fix, o
 		rows.Add("stop", services)
 	}
 	f.describeFiles(p, rows, node, o)
+	f.addImpact(rows, node)
 	if node != nil {
-		f.addImpact(rows, node)
 		rows.Add("note", assess.NotesOnResealed(node.Before.Snapshot, node.Plan.Changes)...)
 	}
 	f.writeUndoProblems(p)
@@ -142,6 +145,9 @@ func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 		rows.Add("next", f.startHint())
 		p.Rows(rows...)
 	}
+	var rows output.Rows
+	f.addImpact(&rows, nil /* node, whose answer has named its losses */)
+	p.Rows(rows...)
 	return writePage(w, p)
 }
 
@@ -207,17 +213,24 @@ func (c *Fixed) writeRefusal(p *page.Page, o Options) {
 	p.Answer(page.Bad, c.File+" is "+refusal.Condition+".", rows...)
 }
 
-// addImpact adds an "impact" row for each loss that running pods still suffer when the kubelet starts with the fixed
-// files. Some losses come from problems that the plan does not solve. Others arise because a starting kubelet admits
-// all running pods again, and may reject or move some.
+// addImpact adds an "impact" row for each risk in f.Impact. For the plan of a node, it also adds each loss that running pods
+// still suffer when the kubelet starts with the fixed files. Some losses come from problems that the plan does not solve. Others
+// arise because a starting kubelet admits all running pods again, and may reject or move some.
 //
-// Notes follow that say how to avoid the losses, or that ckpt cannot tell whether there are any.
+// Notes follow that say how to avoid the node's losses, or that ckpt cannot tell whether there are any.
 func (f *Fix) addImpact(rows *output.Rows, node *assess.Fix) {
-	readmissionLosses, prevention := node.Readmission()
-	for _, text := range append(node.UnsolvedLosses(), readmissionLosses...) {
-		// An earlier "cause" row may have the same text. Remove it, so that the loss is listed only once, as an impact.
+	var losses, prevention []string
+	if node != nil {
+		losses, prevention = node.Readmission()
+		losses = append(node.UnsolvedLosses(), losses...)
+	}
+	for _, text := range append(losses, f.Impact...) {
+		// An earlier row, such as a cause, may have the same text. Remove it, so that the loss is listed only once.
 		*rows = slices.DeleteFunc(*rows, func(r page.Row) bool { return r.Text == text })
 		rows.Add("impact", text)
+	}
+	if node == nil {
+		return
 	}
 	// This note advises correcting misspelt fields of the configuration before accepting a loss.
 	if text := node.Before.Main.NoteBeforeLoss(); text != "" && node.Plan.Lossy() {

@@ -173,10 +173,7 @@ func WriteFixJSON(w io.Writer, f Fix, _ Options) error {
 		Impact        []string          `json:"impact,omitempty"`
 		Before        *startup.Result   `json:"before,omitempty"`
 		After         *startup.Result   `json:"after,omitempty"`
-	}{SchemaVersion: schemaVersion, DryRun: f.DryRun, Written: f.Written, Running: f.Running, Unlogged: f.Unlogged, Files: []file{}}
-	if w, ok := w.(output.WithImpact); ok {
-		out.Impact = w.Impact
-	}
+	}{SchemaVersion: schemaVersion, DryRun: f.DryRun, Written: f.Written, Running: f.Running, Unlogged: f.Unlogged, Files: []file{}, Impact: f.Impact}
 	if f.Err != nil {
 		out.Error = f.Err.Error()
 	} else {

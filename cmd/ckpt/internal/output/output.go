@@ -32,13 +32,6 @@ func WriteJSON(w io.Writer, value any) error {
 	return enc.Encode(value)
 }
 
-// WithImpact is a writer for the JSON of ckpt fix. It brings along the risks of the kubelet's next start, because the public
-// report.Fix gets no new fields.
-type WithImpact struct {
-	io.Writer
-	Impact []string
-}
-
 // Start is the JSON of a simulated start, with the state that the kubelet then has. The names and the order of its
 // fields must not change.
 type Start struct {
