@@ -126,23 +126,34 @@ func (p *Places) addDir(dir string) (added bool) {
 
 // WithNodesBelow returns paths, followed by the archives and kubelet directories that are found below them. It is for
 // commands that read single files, which would otherwise see only the files directly in each directory. It adds a kubelet's
-// directory only if that is at var/lib/kubelet below a node's root, and ignores the errors of the search.
+// directory only if that is at var/lib/kubelet below a node's root, and ignores the errors of the search. A path that is
+// a node's root is replaced by its kubelet's directory.
 func WithNodesBelow(opts Options, paths []string) []string {
-	all := slices.Clone(paths)
+	var all, below []string
 	for _, dir := range paths {
 		s := newSearch(opts)
 		if pipename.Is(dir) || isDir(s.files, dir+"/pods") { // a kubelet's directory has the pods' volumes, which are not searched
+			all = append(all, dir)
 			continue
 		}
+		if _, isRoot := s.nodeAtRoot(dir); isRoot && isDir(s.files, path.Join(dir, node.StateDir)) {
+			all = append(all, path.Join(dir, node.StateDir))
+			continue
+		}
+		all = append(all, dir)
 		for _, m := range s.searchEntries(dir) {
-			if m.isArchive() {
-				all = append(all, m.archive)
-			} else if m.err == nil && !m.node.Bare { // Bare marks a copy of only the kubelet's directory, which has no root
-				all = append(all, path.Join(m.dir, node.StateDir))
+			switch {
+			case m.isArchive():
+				below = append(below, m.archive)
+			case m.err != nil, m.node.Bare: // Bare marks a copy of only the kubelet's directory, which has no root
+			case strings.HasSuffix(m.dir, node.StateDir):
+				below = append(below, m.dir)
+			default:
+				below = append(below, path.Join(m.dir, node.StateDir))
 			}
 		}
 	}
-	return all
+	return append(all, below...)
 }
 
 // searchEntries returns the nodes, archives and errors that it finds in the subdirectories of dir.

@@ -204,10 +204,16 @@ func (o *diffOptions) readPairs(cmd *cobra.Command, a, b string) (pairs [][2]nam
 // errNodeAndFile returns the error for an attempt to compare a node with a file. If the file cannot be read, that error
 // is returned instead, so that the mistyped path of a second node is reported as missing.
 func (o *diffOptions) errNodeAndFile(cmd *cobra.Command, nodeDir, file string) error {
-	if _, err := o.readBytes(cmd, file); err != nil {
+	blob, err := o.readBytes(cmd, file)
+	switch {
+	case err != nil:
 		return err
+	case len(blob) == 0 && pipename.Is(file):
+		return fmt.Errorf("%s is empty; check the command that should write it", report.DisplayName(file))
+	case len(blob) == 0:
+		return fmt.Errorf("%q is empty, so it cannot be compared with the node in %q", file, nodeDir)
 	}
-	return fmt.Errorf("%q is the directory of a node, and %q is a file", nodeDir, file)
+	return fmt.Errorf("%q is a node, and %q is a single file", nodeDir, file)
 }
 
 // readNodePairs reads the two nodes at places, and pairs their state files by name. args are the paths by which the

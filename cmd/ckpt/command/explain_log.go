@@ -18,6 +18,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/sniff"
 	"github.com/kubeckpt/ckpt/internal/host/unpack"
 	"github.com/kubeckpt/ckpt/internal/judgement"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
@@ -49,7 +50,9 @@ func scanLog(blob []byte) *logscan.Report {
 // It returns nil and no error if the input is anything but a pure log, such as a state file, with or without lines of a
 // log around it. The caller then reads the input again in another way. To allow that for a pipe, readLog puts
 // back the bytes that it has read.
-func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Report, error) {
+//
+// With anyText, a text counts as a log even if it is empty, or does not look like a log.
+func (o *explainOptions) readLog(cmd *cobra.Command, path string, anyText bool) (*logscan.Report, error) {
 	var in io.Reader
 	pipe := pipesOf(cmd)[path]
 	if pipe != nil {
@@ -74,7 +77,7 @@ func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Repo
 		return nil, err
 	}
 	isEmptyPipe := pipe != nil && len(head) == 0 // as after a grep that found no line
-	countsAsLog := isEmptyPipe || isLogWithoutStateFile(path, head)
+	countsAsLog := isEmptyPipe || isLogWithoutStateFile(path, head, anyText)
 	if !countsAsLog {
 		if pipe != nil {
 			pipe.Unread(head)
@@ -130,7 +133,7 @@ func (o *explainOptions) openLog(cmd *cobra.Command, path string) (input.File, e
 //
 // start is the first few MiB of the file, or all of a smaller file. If it is compressed, only the first input.HeadSize
 // bytes of its text are examined.
-func isLogWithoutStateFile(path string, start []byte) bool {
+func isLogWithoutStateFile(path string, start []byte, anyText bool) bool {
 	text := start
 	if sniff.Guess(start).IsPacked() {
 		unpacked, err := unpack.Decompress(bytes.NewReader(start))
@@ -142,6 +145,10 @@ func isLogWithoutStateFile(path string, start []byte) bool {
 	judged := judgement.Of(text, judgement.Question{Name: path})
 	if judged.Verdict.Kind != kubelet.Unknown || judged.Readable != nil {
 		return false
+	}
+	isConfig := finding.First(judged.Verdict.Findings, finding.KubeletConfig) != nil
+	if anyText && !isConfig && slices.Contains([]sniff.Kind{sniff.Empty, sniff.Text, sniff.YAML}, sniff.Guess(charset.Decode(text))) {
+		return true
 	}
 	// Most logs are recognised by their first lines, which saves scanning all of the text.
 	firstLines := text[:min(len(text), input.HeadSize)]
@@ -157,22 +164,14 @@ func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handl
 	if o.hasSingleFileFlags() { // --kind and --policy say that the paths are state files
 		return false, nil
 	}
-	var logs []report.File
-	var notLogs []string
-	for _, path := range paths {
-		if len(notLogs) > 1 { // only one of them could be the node, so there is no need to read on
-			break
-		}
-		log, err := o.readLog(cmd, path)
-		if err != nil {
-			return true, asUndecided(fmt.Errorf("%s: %w", termtext.Sanitize(report.DisplayName(path)), err))
-		}
-		if log == nil {
-			notLogs = append(notLogs, path)
-			continue
-		}
-		notAStateFile := kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther}
-		logs = append(logs, report.File{Name: path, Log: log, Verdict: notAStateFile})
+	logs, notLogs, err := o.readLogs(cmd, paths, false /* anyText */)
+	if err == nil && o.hasNodeAndMore(cmd, notLogs) { // the user then means the other paths as logs, whatever they look like
+		var texts []report.File
+		texts, notLogs, err = o.readLogs(cmd, notLogs, true /* anyText */)
+		logs = append(logs, texts...)
+	}
+	if err != nil {
+		return true, err
 	}
 	if logs == nil {
 		return false, nil
@@ -192,6 +191,37 @@ func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handl
 		return true, fmt.Errorf("with a log from a pipe, %q must be the directory or archive of one node", notANode)
 	}
 	return false, nil
+}
+
+// readLogs reads the logs among paths, and returns the other paths as notLogs. For anyText, see readLog.
+func (o *explainOptions) readLogs(cmd *cobra.Command, paths []string, anyText bool) (logs []report.File, notLogs []string, err error) {
+	for i, path := range paths {
+		if len(notLogs) > 1 { // only one of them could be the node, so there is no need to read on
+			return logs, append(notLogs, paths[i:]...), nil
+		}
+		log, err := o.readLog(cmd, path, anyText)
+		if err != nil {
+			return nil, nil, asUndecided(fmt.Errorf("%s: %w", termtext.Sanitize(report.DisplayName(path)), err))
+		}
+		if log == nil {
+			notLogs = append(notLogs, path)
+			continue
+		}
+		notAStateFile := kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther}
+		logs = append(logs, report.File{Name: path, Log: log, Verdict: notAStateFile})
+	}
+	return logs, notLogs, nil
+}
+
+// hasNodeAndMore reports whether paths have a node and something else. The node may also be that of --root, if a path lies
+// outside it.
+func (o *explainOptions) hasNodeAndMore(cmd *cobra.Command, paths []string) bool {
+	return slices.ContainsFunc(paths, func(path string) bool {
+		if _, err := o.newReader(cmd).Stat(path); o.root != "" && input.IsAbsent(err) {
+			return true
+		}
+		return len(paths) > 1 && host.FindPlaces(host.Options{Root: o.root}, pipesOf(cmd), []string{path}) != nil
+	})
 }
 
 // explainLogs prints what the messages of logs mean, followed by the answer for the node at place.

@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/logscan"
 	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -30,7 +31,7 @@ func LogOutcome(log *logscan.Report) assess.Outcome {
 // say that all is well, and the result is the worse of the node's outcome and the log's own. That is the case if a
 // message may still show a fault, if the log has an error that ckpt does not know, or if the log is empty.
 func LogOutcomeOn(log *logscan.Report, node assess.Outcome) assess.Outcome {
-	showsNothing := log.Lines == 0 || log.NoEntries
+	showsNothing := !log.IsLog || log.Lines == 0 || log.NoEntries
 	mayShowFault := log.Unknown != nil || slices.ContainsFunc(log.Findings, mayBeFault)
 	if showsNothing || mayShowFault {
 		return assess.Worse(LogOutcome(log), node)
@@ -388,6 +389,8 @@ func (f File) writeUnknownError(p *page.Page, e *errorObject) {
 func (f File) writeNoMessage(p *page.Page) {
 	var sentence string
 	switch {
+	case f.Log.Lines == 0 && !pipename.Is(f.Name):
+		sentence = "the file is empty."
 	case f.Log.Lines == 0:
 		sentence = "empty; the command before the pipe printed nothing."
 	case f.Log.NoEntries:
