@@ -150,8 +150,12 @@ func (r runningReader) containerdDirs() []string {
 func (r runningReader) observePods(ctx context.Context) running.Observation {
 	startedAt := time.Now()
 	files := runningFiles{r.files, r.files.root.WithQuota(maxRecords, "records of containers")}
-	observed := running.Read(running.Source{Files: files, StateDir: r.snap.Dir, Containerd: r.containerdDirs(),
-		QueryRuntime: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }})
+	source := running.Source{Files: files, StateDir: r.snap.Dir, Containerd: r.containerdDirs(),
+		QueryRuntime: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }}
+	if r.snap.Live && !r.snap.SOS {
+		source.LiveAt = startedAt
+	}
+	observed := running.Read(source)
 	observed.At = startedAt
 	if !observed.Busy { // no pod was seen
 		return observed

@@ -13,12 +13,19 @@ import (
 
 const gVisorShim, kataShim, runcShim = "containerd-shim-runsc-v1", "containerd-shim-kata-v2", "containerd-shim-runc-v2"
 
+const containerdTasks = "run/containerd/io.containerd.runtime.v2.task/k8s.io/"
+
+// runtimeIDs returns the IDs of a pod's container and of its sandbox.
+func runtimeIDs(uid string) (id, sandbox string) {
+	id = fmt.Sprintf("%x", sha256.Sum256([]byte(uid)))
+	return id, fmt.Sprintf("%x", sha256.Sum256([]byte(id)))
+}
+
 // leaveOnlySandbox hands a pod to containerd and this shim, and leaves processes only in the cgroup of its sandbox. The
 // container's cgroup is empty, and has its parent's CPUs. With Kata, it does not exist.
 func (n *podNode) leaveOnlySandbox(uid, shim string) {
-	const tasks = "run/containerd/io.containerd.runtime.v2.task/k8s.io/"
-	id := fmt.Sprintf("%x", sha256.Sum256([]byte(uid)))
-	sandbox := fmt.Sprintf("%x", sha256.Sum256([]byte(id)))
+	const tasks = containerdTasks
+	id, sandbox := runtimeIDs(uid)
 	for name, text := range maps.Clone(n.Others) {
 		if !strings.Contains(name, id) {
 			continue

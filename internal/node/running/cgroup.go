@@ -277,6 +277,9 @@ func (r *reader) readContainer(p *pod, dir, id string) {
 // cgroup in dir. It skips the sandbox, and containers that CRI-O created but never started.
 func (r *reader) addRunningContainer(p *pod, dir, id string) error {
 	rec, err := r.findRecord(id)
+	if rec.sandbox {
+		p.sandboxCgroup = dir
+	}
 	// rec may be partly filled in despite an error. If that part shows that the container is to be skipped, the error is ignored.
 	if rec.sandbox || r.isAbandoned(id, rec) {
 		return nil

@@ -89,6 +89,7 @@ type reader struct {
 type pod struct {
 	Pod
 	guaranteed, hasCgroup bool
+	sandboxCgroup         string // the directory of its running sandbox's cgroup; "": none was found
 }
 
 // getOrAddPod returns the pod with this UID. A new one counts as stopped until a process of it is found.
@@ -139,8 +140,7 @@ func (r *reader) addIfSandboxed(p *pod, t task) {
 	if t.store == crioRunStore { // CRI-O also lists ended containers
 		return
 	}
-	shim, _ := r.readText(path.Join(t.store.dir, t.id, "shim-binary-path"))
-	if strings.HasPrefix(path.Base(shim), "containerd-shim-runc-") {
+	if r.endsWithItsCgroup(t) {
 		return
 	}
 	rec, err := r.readRecord(t.store.recordPath(t.id))
@@ -181,6 +181,9 @@ func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 	}
 	foundPod := r.foundByUID[rec.pod]
 	podHasCgroup := foundPod != nil && foundPod.hasCgroup
+	if podHasCgroup && r.isRemovedScope(t, rec, foundPod) {
+		return
+	}
 	lacksCRIOStatus := byCRIO && crioStatus == ""
 	if lacksCRIOStatus && podHasCgroup && r.isReadable(crioDiskStore.recordPath(t.id)) {
 		return // nothing says that the container runs, so addEnded can list it as ended, from CRI-O's record on disk

@@ -82,6 +82,7 @@ type record struct {
 	pod                 string // "": unknown
 	sandbox, guaranteed bool
 	byCRIO              bool
+	cgroupsPath         string // as in the OCI configuration
 	// sharedCPUs are those that CRI-O adds to the kubelet's assignment, for cpu-shared.crio.io.
 	sharedCPUs cpuset.CPUSet
 }
@@ -225,7 +226,8 @@ func parseRecord(blob []byte) (rec record, err error) {
 	if rec.Name == "" && !rec.sandbox {
 		return rec, errForeign
 	}
-	podCgroupPath := parentCgroup(config.Linux.CgroupsPath)
+	rec.cgroupsPath = config.Linux.CgroupsPath
+	podCgroupPath := parentCgroup(rec.cgroupsPath)
 	rec.pod = cmp.Or(crioLabels.Pod, annotations.Pod, podUID(path.Base(podCgroupPath)))
 	rec.guaranteed = isGuaranteed(podCgroupPath)
 	rec.Created, _ = time.Parse(time.RFC3339Nano, annotations.CRIOCreated) // zero for containerd
