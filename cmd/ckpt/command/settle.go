@@ -65,14 +65,15 @@ func (w *podWait) pause(ctx context.Context, env Env, snap *node.Snapshot, pods 
 }
 
 // assessOnceSettled assesses the node snap. If the answer is not good, and a pod that is starting or ending may be the reason,
-// it reads the node again with the options where. It returns the answer for the last reading.
+// it reads the node again with the options where. It returns the answer for the last reading. where.Cache keeps a list of pods
+// that came from a pipe, and each reading checks that list against the node.
 //
 // All questions about one node share wait, so that the command waits only once. preflight.Verify does not wait at all.
 func (o *verifyOptions) assessOnceSettled(cmd *cobra.Command, where host.Options, snap *node.Snapshot, how assess.Options,
 	wait *podWait) (*assess.Result, error) {
 	for {
 		result, err := o.assessInTime(cmd, snap, how)
-		if err != nil || where.Pods != "" { // a list of pods cannot be read again, and would no longer fit the node
+		if err != nil {
 			return result, err
 		}
 		if !wait.pause(cmd.Context(), o.env, snap, result.PassingObjections()) {

@@ -36,7 +36,7 @@ func TestCheckWaitsForContainersThatStartOrEnd(t *testing.T) {
 		"without --strict":    {startsAfter: never, lenient: true, wantCode: exitGood},
 		"is in a crash loop":  {startsAfter: soon, restarts: 3, wantCode: exitBad},
 		"no kubelet runs":     {startsAfter: soon, kubeletStopped: true, wantCode: exitBad},
-		"with a list of pods": {startsAfter: soon, list: true, wantCode: exitBad},
+		"with a list of pods": {startsAfter: soon - time.Millisecond, list: true, wantCode: exitGood, wantWait: soon},
 	}) {
 		t.Run(title, func(t *testing.T) {
 			n := newPodNode(t, podNeeds{extended: oneGPU})
@@ -202,6 +202,12 @@ func TestTerminalShowsTheAwaitedPod(t *testing.T) {
 // verifyDuring runs ckpt verify on a fake clock, at which the state files are recent but the containers are no longer new.
 // change happens after delay.
 func verifyDuring(t *testing.T, delay time.Duration, change func(), flags []string) (code exitCode, said string, waited time.Duration) {
+	return verifyInputDuring(t, "", delay, change, flags)
+}
+
+// verifyInputDuring is like verifyDuring, with text on standard input.
+func verifyInputDuring(t *testing.T, stdin string, delay time.Duration, change func(), flags []string) (
+	code exitCode, said string, waited time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(fakenode.LongAgo.Add(15 * time.Second)))
 		var runtime sync.WaitGroup
@@ -211,7 +217,7 @@ func verifyDuring(t *testing.T, delay time.Duration, change func(), flags []stri
 			change()
 		})
 		var out strings.Builder
-		env := Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, settleTime: System().settleTime}
+		env := Env{Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &out, settleTime: System().settleTime}
 		began := time.Now()
 		code = exitCode(Run(env, append([]string{"verify"}, flags...)))
 		said, waited = out.String(), time.Since(began)

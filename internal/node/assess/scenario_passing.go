@@ -14,12 +14,21 @@ func (s *Scenario) isPassingRejection(uid string, r *admission.Rejection) bool {
 		return false
 	}
 	return slices.ContainsFunc(pod.Containers, func(c inventory.Container) bool {
-		isTheReason := pod.RunsNoApp()
 		if r.NeedsLatePlugin() {
-			isTheReason = c.Name == r.Container
+			return c.Name == r.Container && (s.isBrieflyStopped(pod, c) || s.mayCrashAgain(c))
 		}
-		return isTheReason && s.isBrieflyStopped(pod, c)
+		return pod.RunsNoApp() && s.isBrieflyStopped(pod, c)
 	})
+}
+
+// mayCrashAgain reports whether a container has just been restarted, or is being restarted. In a crash loop it soon ends again,
+// and its pod then has no running container to lose.
+func (s *Scenario) mayCrashAgain(c inventory.Container) bool {
+	if c.Starts <= 1 || s.Node.Running == nil {
+		return false
+	}
+	lacksCgroup := c.State == inventory.StateUnknown && s.Node.PodsInFlux
+	return lacksCgroup || (c.State == inventory.Running && s.Node.Running.IsJustStarting(c.Observed.Created))
 }
 
 // isBrieflyStopped reports whether a container does not run, but may be about to start, or its pod about to go.
