@@ -3,6 +3,10 @@ package finding
 // MayNotReturn says what is at stake wherever advice ends a running pod of which too little is known.
 const MayNotReturn = "a pod may not come back if it has no controller, a custom controller, or restartPolicy: Never"
 
+// ConfinedByParent replaces the hint of OtherCPUs and Intruder if the container's own cpuset is right.
+const ConfinedByParent = "the container's own cpuset is right, so a parent cgroup may exclude its CPUs; " +
+	"check cpuset.cpus.effective of the cgroups above the container, and AllowedCPUs= of their systemd slices"
+
 const (
 	repin    = "find the program that changes cgroups; recreating the pod restores its cpuset, but " + MayNotReturn
 	recreate = "decide whether to recreate the pod"

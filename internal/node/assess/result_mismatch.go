@@ -69,6 +69,12 @@ func wordMismatch(n *node.Snapshot, m holdings.Mismatch) Mismatch {
 		at := fmt.Sprintf("%s[%q][%q]", file, m.Pod, m.Container)
 		return Mismatch{Mismatch: m, File: file, Finding: row.At(at, append([]any{container}, args...)...)}
 	}
+	withCpusetFinding := func(row finding.Row, args ...any) Mismatch {
+		if m.OwnCpusetIsRight { // a new pod would get the same CPUs
+			row.Hint = finding.ConfinedByParent
+		}
+		return withFinding(cpuFile, row, args...)
+	}
 	victims := holdersOf(m.Victims) // the pods on whose exclusive CPUs the container runs
 	switch m.Kind {
 	case holdings.OtherCPUs:
@@ -76,10 +82,10 @@ func wordMismatch(n *node.Snapshot, m holdings.Mismatch) Mismatch {
 		if len(victims) > 0 {
 			also = "; it shares the exclusive CPUs of " + podsPhrase(n, victims)
 		}
-		return withFinding(cpuFile, finding.OtherCPUs, m.Observed, m.Recorded, also)
+		return withCpusetFinding(finding.OtherCPUs, m.Observed, m.Recorded, also)
 	case holdings.Intruder:
 		cpusAre := m.Recorded.String() + words.Plural(m.Recorded.Size(), " is", " are")
-		return withFinding(cpuFile, finding.Intruder, m.Observed, cpusAre, podsPhrase(n, victims))
+		return withCpusetFinding(finding.Intruder, m.Observed, cpusAre, podsPhrase(n, victims))
 	case holdings.OtherNUMANodes:
 		return withFinding(memoryFile, finding.OtherNUMANodes, numaNodesPhrase(m.Observed), numaNodesPhrase(m.Recorded))
 	case holdings.NoCPUEntry:

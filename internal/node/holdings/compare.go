@@ -46,6 +46,8 @@ type Mismatch struct {
 	Victims             []string // pods on whose exclusive CPUs it runs
 	Requested, Assigned uint64   // CPUs or bytes
 	DeviceFile          string
+	// OwnCpusetIsRight is set for OtherCPUs and Intruder if the fault is only in the CPUs that the kernel grants.
+	OwnCpusetIsRight bool
 }
 
 // Compare returns the differences between the state files and the running containers: those of Guaranteed pods first,
@@ -195,6 +197,7 @@ func (c *comparison) compareSharedCPUs(pod string, ctr running.Container, needsE
 	mismatch := Mismatch{Pod: pod, Container: ctr.Name, Recorded: intruded, Observed: runsOn,
 		Victims: victims, Requested: uint64(requested)}
 	if victims != nil && !ctr.Sandboxed { // a sandboxed container shows only the shared pool from the time of its creation
+		mismatch.OwnCpusetIsRight = !ctr.CPUs.IsEmpty() && ctr.CPUs.Intersection(intruded).IsEmpty()
 		c.addMismatch(Intruder, mismatch)
 	}
 	if needsEntries && requested > 0 {
@@ -216,6 +219,7 @@ func (c *comparison) compareExclusiveCPUs(pod string, ctr running.Container, ass
 	hasOfflineCPU := !c.online.IsEmpty() && !assigned.IsSubsetOf(c.online)
 	if runsElsewhere && !hasOfflineCPU {
 		_, mismatch.Victims = c.findIntrusion(pod, ctr.Name, observed)
+		mismatch.OwnCpusetIsRight = ctr.CPUs.Equals(assigned)
 		c.addMismatch(OtherCPUs, mismatch)
 	}
 	isPlatformPod := assigned.IsSubsetOf(c.PlatformCPUs) // StarlingX gives it the platform's CPUs, whatever it requests
