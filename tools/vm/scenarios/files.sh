@@ -33,3 +33,22 @@ check 'SMT on again, then a rebuild with stale runtime records' '
 	echo on >/sys/devices/system/cpu/smt/control
 	exits 0 ckpt fix --yes; await all_pods Running; mark
 	: >$CPU; fixes'
+
+# statuses prints the status that ckpt gives each app container, as in "db/main=running".
+statuses() {
+	ckpt explain -o json | jq -r '[.holders[] | select(.container == "main" or .container == "metrics") |
+		"\(.pod | ltrimstr("prod/") | rtrimstr("-node-01"))/\(.container)=\(.status)"] | sort | join(" ")'
+}
+dpdk_pid() { containers | sed -n 's,^dpdk-node-01/main ,,p'; }
+dpdk_is_back() { local now; now=$(dpdk_pid) && [[ $now && $now != "$1" && -d /proc/$now ]]; }
+sleep 10 # ckpt assumes that a newer task without a cgroup is being created
+check 'a container ends while containerd is down' '
+	trap "systemctl start containerd" EXIT
+	up; pid=$(dpdk_pid); scope=$(cgroup dpdk)
+	systemctl stop containerd
+	kill -KILL $pid; await not test -e $scope; await not test -e /proc/$pid
+	[[ $(dpdk_pid) = $pid ]] # the task is still there
+	exits 0 statuses; says "dpdk/main=(not running|ended)"; says "db/main=running db/metrics=running"; not says "web/main=[^r]"
+	exits 0 ckpt verify; not says "cgroup was not found"
+	systemctl start containerd; await dpdk_is_back $pid; await all_pods Running; mark
+	exits 0 statuses; says dpdk/main=running'
