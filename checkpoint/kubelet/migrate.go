@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 	"github.com/kubeckpt/ckpt/migrate"
 )
 
@@ -182,5 +183,5 @@ func (e *ContainersError) Error() string {
 type RefusedError struct{ Answer Answer }
 
 func (e *RefusedError) Error() string {
-	return fmt.Sprintf("kubelet %s would refuse the new file: %s", e.Answer.Release, e.Answer.Error)
+	return fmt.Sprintf("kubelet %s would refuse the new file: %s", e.Answer.Release, words.InOneLine(e.Answer.Error))
 }

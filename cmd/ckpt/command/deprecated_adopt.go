@@ -20,6 +20,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // adoptOptions are the flags of the deprecated ckpt adopt.
@@ -222,7 +223,7 @@ func (s *adoptSummary) writeText(p *page.Page) {
 	}
 	for _, a := range s.Kubelets {
 		if a.Error != "" {
-			p.Answer(page.Bad, "kubelet "+a.Release+" will still not start.", page.Row{Label: "log", Text: a.Error})
+			p.Answer(page.Bad, "kubelet "+a.Release+" will still not start.", page.Row{Label: "log", Text: words.InOneLine(a.Error)})
 		}
 	}
 }

@@ -92,7 +92,7 @@ func (s *migrateSummary) writeText(p *page.Page) {
 		var rows output.Rows
 		switch {
 		case f.Error != "":
-			sentence = " was not migrated: " + f.Error
+			sentence = " was not migrated: " + strings.TrimSuffix(f.Error, ".")
 			rows.Add("cause", f.cause)
 		case f.Unused != "":
 			sentence = " is left as it is: " + f.Unused

@@ -251,3 +251,17 @@ func TestErrorsOfSeveralLinesStayLegible(t *testing.T) {
 		}
 	}
 }
+
+// Two errors of the kubelet have a second line.
+func TestErrorsOfTheKubeletFitInARow(t *testing.T) {
+	const oldFile = "../../../testdata/kubelets/cpu/1.13/v1-static-default-only.json"
+	for _, args := range [][]string{
+		{"verify", "--steps", exampleNode, "--kubelet-flags", "--node-labels=node-role.kubernetes.io/worker=x"},
+		{"explain", "--kubelet", "1.13", "--policy", "none", oldFile},
+		{"migrate", "--kubelet", "1.13", "--policy", "none", "--dry-run", oldFile},
+	} {
+		if code, out, errs := runCkpt(args...); code != exitBad || strings.Contains(out+errs, `\x0a`) {
+			t.Errorf("%q: exit code %d, want 1 and no escaped line break:\n%s%s", args, code, out, errs)
+		}
+	}
+}

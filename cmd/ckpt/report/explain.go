@@ -96,7 +96,7 @@ func (f File) explanationRows(a *fileanswer.Answer, o Options) output.Rows {
 	rows.Add("intact", f.intactEntries(o))
 	readers := fileanswer.ReadersOf(f.Verdict.Kubelets)
 	if logged := readers.LoggedError(); logged != "" {
-		rows.Add("log", "the kubelet would log: "+logged)
+		rows.Add("log", "the kubelet would log: "+words.InOneLine(logged))
 	}
 	if f.Verdict.State != kubelet.StateCorrupt {
 		rows.Add("note", readers.Losses()...) // such as the fields that older kubelets ignore

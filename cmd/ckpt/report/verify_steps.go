@@ -6,6 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // maxSteps is how many steps of one stage a page shows.
@@ -58,7 +59,7 @@ func writeStep(p *page.Page, step startup.Step) {
 	case !step.Reached:
 		result, text = page.Faint.Say("-     "), "not reached, because an earlier step failed"
 	case step.Error != "":
-		result, text = page.Bad.Say("FAILS "), step.Prefix+step.Error
+		result, text = page.Bad.Say("FAILS "), words.InOneLine(step.Prefix+step.Error)
 	case !step.OK: // the result is unknown, and the warning says why
 		result, text = page.Caution.Say("?     "), step.Warning
 	case step.Warning != "":

@@ -54,7 +54,7 @@ func mayHideFlags(n *node.Snapshot) bool {
 // the cause is the kubelet's own reason. In any other case, the fault is that the flag p.Field is unknown.
 func (ch refusedArgumentCheck) describe(p problem.Problem) Problem {
 	if p.Arg != "" || p.Was != "" {
-		return Problem{headline: "its command line is not valid", cause: p.Text}
+		return Problem{headline: "its command line is not valid", cause: words.InOneLine(p.Text)}
 	}
 	return Problem{headline: "flag " + p.Field + " is unknown"}
 }

@@ -84,3 +84,10 @@ func byCPUCount(list, one, many string) string {
 	}
 	return one
 }
+
+// kubeletLineBreaks has each place where an error of the kubelet goes on in a second line.
+var kubeletLineBreaks = strings.NewReplacer("\n--node-labels in ", "; --node-labels in ", "\nPlease drain ", "; Please drain ")
+
+// InOneLine returns an error of the kubelet for a sentence or a row. Line breaks in the values that it quotes stay, so that
+// they are escaped in the output.
+func InOneLine(kubeletError string) string { return kubeletLineBreaks.Replace(kubeletError) }
