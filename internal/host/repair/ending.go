@@ -127,8 +127,8 @@ func (j *Job) stepsToStart(ctx context.Context) (steps []string) {
 		return append(steps, j.StartCommand())
 	}
 	hasWorked := j.Steps.stopsWorkingKubelet || p.kubeletRuns
-	staysUnknown := p.after != nil && p.after.Snapshot.FilesOnlyGap() != nil
-	return append(steps, "sudo ckpt verify"+p.ownFlags, assess.StartCondition(j.hasAcceptedLoss(), !hasWorked || staysUnknown)+start)
+	acceptsUnknown := !hasWorked || (p.after != nil && p.after.NeverGetsGoodAnswer())
+	return append(steps, "sudo ckpt verify"+p.ownFlags, assess.StartCondition(j.hasAcceptedLoss(), acceptsUnknown)+start)
 }
 
 // hasAcceptedLoss reports whether the user has accepted a loss, in this run or an earlier one. ckpt verify then has no good answer

@@ -12,11 +12,11 @@ import (
 // This file makes a procedure look at the node just before it starts the kubelet. The steps were chosen by a simulation,
 // but a drain can fail, and an edit can be mistyped.
 
-// StartCondition returns the words before a start that follows a check. If the procedure accepts a loss, the check has a bad
-// answer even if all goes well. acceptsUnknown is for a node that never gets a good answer, and for a kubelet that was already down.
-func StartCondition(acceptsLoss, acceptsUnknown bool) string {
+// StartCondition returns the words before a start that follows a check. expectsBad is set if the check has a bad answer even
+// if all goes well, as after an accepted loss. acceptsUnknown is for a node that never gets a good answer, and for a kubelet that was already down.
+func StartCondition(expectsBad, acceptsUnknown bool) string {
 	switch {
-	case acceptsLoss:
+	case expectsBad:
 		return "if the answer names no other problem, "
 	case acceptsUnknown:
 		return "unless the answer is bad (exit code 1), "
@@ -27,7 +27,7 @@ func StartCondition(acceptsLoss, acceptsUnknown bool) string {
 // A startGuard puts a check before the starts of the kubelet in a procedure.
 type startGuard struct {
 	commands
-	acceptsLoss  bool
+	expectsBad   bool // the answer is bad even if all steps work
 	isDown       bool // the kubelet does not work before the procedure
 	needsPodList bool // the answer may be unknown without a list of pods
 }
@@ -81,9 +81,9 @@ func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action
 	hasWorkedSince := slices.ContainsFunc(earlier, func(a Action) bool { return a.Kind == Drain })
 	wasDown := start.preparesDrain() || (g.isDown && !hasWorkedSince)
 	acceptsUnknown := wasDown || g.neverGetsGoodAnswer()
-	acceptsLoss := g.acceptsLoss && !start.preparesDrain()
-	start.Text = StartCondition(acceptsLoss, acceptsUnknown) + start.Text
-	if last.Kind == RunFix && acceptsUnknown && !acceptsLoss { // a failed write has the exit code of an unknown answer
+	expectsBad := g.expectsBad && !start.preparesDrain()
+	start.Text = StartCondition(expectsBad, acceptsUnknown) + start.Text
+	if last.Kind == RunFix && acceptsUnknown && !expectsBad { // a failed write has the exit code of an unknown answer
 		start.Text += "; do not start it if ckpt fix could not write the files"
 	}
 	return append(steps, start)

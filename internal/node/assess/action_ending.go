@@ -187,7 +187,7 @@ func ActionsAfterRefusal(r *remedy.Refusal) (actions []Action) {
 	return []Action{
 		drain,
 		{Kind: RunFix, Text: onNode + "sudo " + fix, Run: "sudo " + fix, Command: fix},
-		{Kind: StartService, Text: StartCondition(false /* acceptsLoss */, false /* acceptsUnknown */) + "start kubelet " + r.LossyRelease},
+		{Kind: StartService, Text: StartCondition(false /* expectsBad */, false /* acceptsUnknown */) + "start kubelet " + r.LossyRelease},
 		*drain.undo,
 	}
 }

@@ -33,6 +33,12 @@ func fixedFirstLine(sentence string) FirstLine {
 }
 
 func (an answerer) firstLine(a *Answer) FirstLine {
+	if a.Outcome == Good {
+		unchecked := an.uncheckedDevices()
+		sentence := an.goodSentence(a.Basis, unchecked)
+		return FirstLine{Sentence: sentence, SentenceWithReasons: sentence,
+			SentenceAfterStart: an.goodSentence(ByRunningKubelet, unchecked), UncheckedDevices: unchecked}
+	}
 	line := FirstLine{Sentence: an.sentence(a, a.Basis), SentenceAfterStart: an.sentence(a, ByRunningKubelet)}
 	switch {
 	case a.Outcome == Bad:
@@ -40,20 +46,16 @@ func (an answerer) firstLine(a *Answer) FirstLine {
 		line.SentenceWithReasons = an.badSentence(a, a.Basis, joinHeadlines(mainReasons(a)))
 	case a.Outcome == Unknown && !a.hasProblems():
 		line.SentenceWithReasons = strings.TrimSuffix(line.Sentence, ".") + ": " + a.Gap.Err.Error() + "."
-	case a.Outcome == Good:
-		line.SentenceWithReasons, line.UncheckedDevices = line.Sentence, an.uncheckedDevices()
 	default:
 		line.SentenceWithReasons = line.Sentence
 	}
 	return line
 }
 
-// sentence returns the first line of the answer a without its subject, such as " will start.". The basis decides how
-// firmly it says that the kubelet starts.
+// sentence returns the first line of a bad or unknown answer, without its subject. The basis decides how firmly it says that
+// the kubelet starts.
 func (an answerer) sentence(a *Answer, basis Basis) string {
 	switch {
-	case a.Outcome == Good:
-		return an.goodSentence(basis)
 	case !a.hasProblems():
 		return an.unknownSentence(a.Gap, basis)
 	case a.Outcome == Unknown:
@@ -77,10 +79,9 @@ func mainReason(a *Answer) string {
 
 // goodSentence returns the first line of a good answer, without its subject. It says that running pods keep their
 // assignments only if ckpt has seen that the containers match them. A line about the whole node also says what the
-// prediction rests on, unless the running kubelet is the basis.
-func (an answerer) goodSentence(basis Basis) string {
+// prediction rests on, unless the running kubelet is the basis. unchecked is the result of uncheckedDevices.
+func (an answerer) goodSentence(basis Basis, unchecked string) string {
 	n, with := an.Node, an.withSettings()
-	unchecked := an.uncheckedDevices()
 	if unchecked != "" {
 		unchecked = " " + words.Capitalise(unchecked) + "."
 	}

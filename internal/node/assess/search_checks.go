@@ -9,16 +9,15 @@ import (
 // addChecks guards the starts in the solution for the plan t, and in the actions of each of its problems.
 func (out *solution) addChecks(t *trial) {
 	unchanged := t.search.node
+	acceptsLoss := slices.ContainsFunc(t.steps, func(st step) bool { return st.letsLossHappen || st.deletesNeededFile() })
+	// If ckpt fix cannot replace a damaged file after a drain, the answer stays bad until the kubelet has written a new one.
+	staysBad := func(p problem.Problem) bool { return !p.Stops && !t.fixed.fixesWithoutLoss(p) }
+	keepsDamagedFile := unchanged.neverGetsGoodAnswer() && slices.ContainsFunc(decisiveProblems(t.fixed.problems()), staysBad)
 	guard := startGuard{
 		commands:     unchanged.command,
 		isDown:       !unchanged.Node.Kubelet.Running && (!unchanged.Planned || out.stop != nil),
-		acceptsLoss:  slices.ContainsFunc(t.steps, func(st step) bool { return st.letsLossHappen || st.deletesNeededFile() }),
+		expectsBad:   acceptsLoss || keepsDamagedFile,
 		needsPodList: slices.ContainsFunc(out.actions, Action.isCheck),
-	}
-	// If ckpt fix cannot replace a damaged file after a drain, the answer stays bad until the kubelet has written a new one.
-	staysBad := func(p problem.Problem) bool { return !p.Stops && !t.fixed.fixesWithoutLoss(p) }
-	if unchanged.neverGetsGoodAnswer() && slices.ContainsFunc(decisiveProblems(t.fixed.problems()), staysBad) {
-		guard.acceptsLoss = true
 	}
 	out.actions = guard.guarded(t.withFixAfterEviction(out.actions, guard.needsPodList))
 	for i := range out.problems {
