@@ -17,6 +17,8 @@ type ServiceStatus struct {
 	Stopped bool
 	// Since is the time from the boot until that failure, or zero if it is unknown.
 	Since time.Duration
+	// NeedsReload is set if the unit's files have changed since the service manager loaded them.
+	NeedsReload bool
 }
 
 // readOutage records in Snapshot.Kubelet.Outage whether the kubelet is down although it should run. It records no outage if the
@@ -35,9 +37,10 @@ func (r *reader) readOutage(ctx context.Context) {
 
 // findOutage reports whether the kubelet of a running system is down although it should run, and how that shows:
 //
+//   - AwaitsReload: its systemd unit has failed, and systemd would start it again with outdated settings.
 //   - Failed: its systemd unit has failed, and none of its files has changed since.
 //   - Absent: the unit's status is unknown, and pods run although there is no kubelet process.
-//   - NoOutage: neither applies, or ckpt cannot tell.
+//   - NoOutage: none of these applies, or ckpt cannot tell.
 //
 // It also notes in the snapshot whether the unit has been stopped.
 func (r *reader) findOutage(ctx context.Context) node.Outage {
@@ -53,6 +56,8 @@ func (r *reader) findOutage(ctx context.Context) node.Outage {
 	seesProcesses := exists(r.files.root, "/proc/1/comm")
 	noKubeletProcess := seesProcesses && r.snap.Process == nil
 	switch {
+	case status != nil && status.Failed && status.NeedsReload:
+		return node.AwaitsReload
 	case status != nil && status.Failed && !r.changedSinceFailure(status.Since):
 		return node.Failed
 	case status == nil && noKubeletProcess && r.snap.Running.HasRunningPods():

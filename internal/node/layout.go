@@ -3,6 +3,7 @@ package node
 import (
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -167,4 +168,11 @@ func (l *Layout) IsGenerated(file string) bool {
 		ok, _ := path.Match(pattern, file)
 		return ok
 	})
+}
+
+// IsUnitFile reports whether a path is that of a systemd service or of one of its drop-ins. systemd reads those files only at a
+// reload, but reads an EnvironmentFile= at each start.
+func IsUnitFile(file string) bool {
+	isDropIn := strings.HasSuffix(path.Dir(file), "service.d") && path.Ext(file) == ".conf"
+	return strings.Contains(file, "/systemd/") && (isDropIn || path.Ext(file) == ".service")
 }

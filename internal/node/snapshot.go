@@ -101,9 +101,14 @@ const (
 	NoOutage Outage = ""
 	// Failed means that systemd reports the kubelet's last start as failed, and none of its files has changed since.
 	Failed Outage = "failed"
+	// AwaitsReload means that the last start has failed, and systemd has not loaded the present files of the unit.
+	AwaitsReload Outage = "awaits-reload"
 	// Absent means that pods are running without a kubelet, and systemd cannot be asked why.
 	Absent Outage = "absent"
 )
+
+// IsFailure reports whether systemd says that the kubelet's last start has failed.
+func (o Outage) IsFailure() bool { return o == Failed || o == AwaitsReload }
 
 // IsTooNew reports whether the kubelet is newer than all releases that ckpt can simulate.
 func (k Kubelet) IsTooNew() bool {

@@ -288,7 +288,8 @@ func serve(log string) error {
 }
 
 // systemctl does what ckpt and people ask of the kubelet's unit: show, stop, start and
-// restart. The unit has no start limit, so reset-failed has nothing to do.
+// restart. The unit has no start limit, so reset-failed has nothing to do. Nor has
+// daemon-reload, because the unit is read at each start.
 func systemctl(args []string) error {
 	now := func() (active, sub string, pid int) {
 		text, _ := os.ReadFile(state)
@@ -296,6 +297,9 @@ func systemctl(args []string) error {
 		return active, sub, pid
 	}
 	verb := args[0]
+	if verb == "daemon-reload" {
+		return nil
+	}
 	if args[len(args)-1] != "kubelet.service" && args[len(args)-1] != "kubelet" {
 		return fmt.Errorf("this node has no unit %s", args[len(args)-1])
 	}

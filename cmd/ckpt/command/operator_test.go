@@ -232,7 +232,7 @@ func (o *operator) take(a assess.Action, said advice) {
 			o.check(a, said)
 			return
 		}
-		if isStop(a) {
+		if isStop(a) || isReload(a) {
 			return
 		}
 		// The other manual command moves a directory away.

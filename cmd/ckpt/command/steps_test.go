@@ -43,6 +43,29 @@ func (o *operator) requireCompleteSteps(said advice) {
 		o.T.Errorf("the advice leaves the node cordoned:\n%s", &o.log)
 	}
 	o.requireGuardedStarts(said)
+	o.requireReloads(said)
+}
+
+func isReload(a assess.Action) bool { return a.Run == "sudo systemctl daemon-reload" }
+
+// requireReloads fails unless a reload follows the edits of a unit, before anything checks or starts the kubelet.
+func (o *operator) requireReloads(said advice) {
+	isEdited := false
+	for _, a := range withoutAlternatives(said.Actions) {
+		if isStart(a) || isCheck(a) || a.Kind == assess.RunFix {
+			if isEdited {
+				break
+			}
+			continue
+		}
+		if isReload(a) && !isEdited {
+			o.T.Errorf("systemd is reloaded although no unit was edited:\n%s", &o.log)
+		}
+		isEdited = !isReload(a) && (isEdited || strings.Contains(a.File, "/systemd/system/"))
+	}
+	if isEdited {
+		o.T.Errorf("a unit is edited, and systemd is not reloaded in time:\n%s", &o.log)
+	}
 }
 
 func isCheck(a assess.Action) bool {

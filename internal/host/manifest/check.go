@@ -21,7 +21,7 @@ func (f Facts) Check() error {
 		checkOneOf("Reserved", f.Launch.Vendor.Reserved,
 			config.ReservedShared, config.ReservedExcluded, config.ReservedUnchecked, config.ReservedCounted),
 		checkOneOf("driver", f.Cgroups.Driver, "", node.Cgroupfs, node.Systemd),
-		checkOneOf("outage", f.Outage, node.NoOutage, node.Failed, node.Absent),
+		checkOneOf("outage", f.Outage, node.NoOutage, node.Failed, node.AwaitsReload, node.Absent),
 		checkOneOf("pluginSockets", f.PluginSockets, startup.SocketsUnknown, startup.SocketsNone, startup.SocketsFound, startup.SocketsSilent),
 		checkOneOf("manifestDir", f.StaticPods.Dir, inventory.DirUnknown, inventory.DirRead, inventory.DirMissing))
 	for _, spec := range slices.Concat(f.StaticPods.Specs, f.ListedPods) {

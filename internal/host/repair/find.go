@@ -107,7 +107,8 @@ func AskService(ctx context.Context, root, unit string) *host.ServiceStatus {
 	if err != nil {
 		return nil
 	}
-	return &host.ServiceStatus{Failed: state.Phase.hasFailed(), Stopped: state.Phase == Stopped, Since: state.Since}
+	return &host.ServiceStatus{Failed: state.Phase.hasFailed(), Stopped: state.Phase == Stopped, Since: state.Since,
+		NeedsReload: state.NeedsReload}
 }
 
 // bootedWithSystemd reports whether this machine's process 1 is systemd.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
@@ -31,7 +30,7 @@ func (j *Job) Outcome(err error) assess.Outcome {
 	}
 	// A kubelet that keeps failing can look as if it were starting. Only a start that this job has seen ends the outage.
 	before := j.Plan.Assessment.Before
-	if len(j.Plan.Files) == 0 && before.Snapshot.Kubelet.Outage == node.Failed && !j.Applied.Seen.isUp() {
+	if len(j.Plan.Files) == 0 && before.Snapshot.Kubelet.Outage.IsFailure() && !j.Applied.Seen.isUp() {
 		return before.Outcome
 	}
 	after := j.Plan.Assessment.After

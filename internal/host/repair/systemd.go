@@ -40,16 +40,17 @@ func (s *systemd) Name() string { return s.unit }
 
 // State asks systemctl for the unit's current state.
 func (s *systemd) State(ctx context.Context) (State, error) {
-	properties, err := unitProperties(ctx, s.unit, "ActiveState,SubState,InvocationID,Job,After,StateChangeTimestampMonotonic")
+	properties, err := unitProperties(ctx, s.unit, "ActiveState,SubState,InvocationID,Job,After,StateChangeTimestampMonotonic,NeedDaemonReload")
 	if err != nil {
 		return State{}, err
 	}
 	since, _ := time.ParseDuration(properties["StateChangeTimestampMonotonic"] + "us") // zero if systemd does not report it
 	return State{
-		Phase:      s.phaseOf(ctx, properties),
-		Invocation: properties["InvocationID"],
-		Detail:     properties["ActiveState"] + " (" + properties["SubState"] + ")",
-		Since:      since,
+		Phase:       s.phaseOf(ctx, properties),
+		Invocation:  properties["InvocationID"],
+		Detail:      properties["ActiveState"] + " (" + properties["SubState"] + ")",
+		Since:       since,
+		NeedsReload: properties["NeedDaemonReload"] == "yes",
 	}, nil
 }
 

@@ -73,6 +73,8 @@ type Action struct {
 	isCordon bool
 	// isUsersChange is set if the action makes a change that the user asks about.
 	isUsersChange bool
+	// isManualEdit is set if an action of the kind Manual edits File.
+	isManualEdit bool
 	// includesStop is set if the instruction begins with a stop of the kubelet.
 	includesStop bool
 	// when is the phase of an action whose kind does not decide it.

@@ -33,10 +33,10 @@ type startGuard struct {
 }
 
 // guarded returns the ordered actions with a check and a condition before each start that follows a change. ckpt fix
-// counts as a check, because it ends with the answer for the node.
+// counts as a check, because it ends with the answer for the node. Edits of a unit get their reload here too.
 func (g startGuard) guarded(actions []Action) (all []Action) {
 	var sinceStart []Action // the steps since the last start, without alternatives
-	for _, a := range g.withOtherSettings(actions) {
+	for _, a := range g.withOtherSettings(g.withReload(actions)) {
 		switch {
 		case a.Instead, a.isCordon: // a cordon changes nothing that a check would see
 			all = append(all, a)

@@ -53,7 +53,7 @@ func (an answerer) noteOnOtherFailure(a *Answer) string {
 			return "the kubelet will not start, because " + wholeNode.describe(p).headline + "; " + check
 		}
 	}
-	if an.Node.Kubelet.Outage == node.Failed && !an.Planned {
+	if an.Node.Kubelet.Outage.IsFailure() && !an.Planned {
 		return an.Node.Service + " has failed for another reason; " + check
 	}
 	return ""

@@ -30,18 +30,22 @@ func qualifiedAnswerFor(s *Scenario) Answer {
 func (an answerer) qualifyByOutage(a *Answer) {
 	n := an.Node
 	aboutPresentKubelet := !an.Planned && an.File == "" && n.Only == ""
-	startsInSimulation := !a.Stops && a.Start.Starts && a.Start.Undecided == ""
-	if n.Kubelet.Outage == node.NoOutage || !aboutPresentKubelet || !startsInSimulation {
+	if n.Kubelet.Outage == node.NoOutage || !aboutPresentKubelet {
 		return
 	}
 	if a.hasFound(finding.ResizeCrash) { // a state file may well be the reason
 		return
 	}
-	readLog := an.where(atFiles) + "sudo journalctl -n 50 -u " + termtext.ShellWord(strings.TrimSuffix(n.Service, ".service"))
-	switch n.Kubelet.Outage {
-	case node.Absent: // someone may have stopped it on purpose
+	unit := termtext.ShellWord(strings.TrimSuffix(n.Service, ".service"))
+	readLog := an.where(atFiles) + "sudo journalctl -n 50 -u " + unit
+	startsInSimulation := !a.Stops && a.Start.Starts && a.Start.Undecided == ""
+	switch {
+	case n.Kubelet.Outage == node.AwaitsReload:
+		an.reportPendingReload(a, unit, readLog)
+	case !startsInSimulation:
+	case n.Kubelet.Outage == node.Absent: // someone may have stopped it on purpose
 		a.Notes = append(a.Notes, "the kubelet is not running, and its state files are not the reason; to see why: "+readLog)
-	case node.Failed:
+	case n.Kubelet.Outage == node.Failed:
 		an.reportFailedService(a, readLog)
 	}
 }
@@ -59,6 +63,21 @@ func (an answerer) reportFailedService(a *Answer, readLog string) {
 	}
 	a.FirstLine = fixedFirstLine(" is not running: " + why + ".")
 	a.Causes, a.Next = nil, readLog // the only cause would repeat the first line
+}
+
+// reportPendingReload amends the answer a for a kubelet that fails with a unit that systemd has not loaded again. An answer with
+// problems has the reload among its steps already. Any other becomes unknown, because ckpt does not see the loaded unit.
+func (an answerer) reportPendingReload(a *Answer, unit, readLog string) {
+	why := an.Node.Service + " has failed, and has changed since systemd loaded it"
+	if a.hasProblems() {
+		a.Notes = append(a.Notes, why)
+		return
+	}
+	a.Outcome = Unknown // which leaves out the note that everything is in order
+	// A unit that has reached its start limit, or has no Restart=, does not start by itself.
+	an.withdrawAllClear(a, why, an.where(inNodeShell)+reloadCommand+" && sudo systemctl start "+unit)
+	a.FirstLine, a.Causes = fixedFirstLine(" is not running: "+why+"."), nil
+	a.Notes = append(a.Notes, "if the kubelet fails again, to see why: "+readLog)
 }
 
 // qualifyBySettings amends the answer a if the question changes something that ckpt does not simulate, and that can

@@ -277,10 +277,12 @@ func (an answerer) whatNodeAdds() string {
 // release changes.
 func (an answerer) notesOnPlannedChange() (notes []string) {
 	var noOtherActions []Action
-	for _, a := range an.edit.settingActions(noOtherActions) {
-		if an.Node.Source.Place(a.Field).Flag != "" {
-			notes = append(notes, "a flag overrides the configuration file: "+a.Text)
-		}
+	flagEdits := filter(an.edit.settingActions(noOtherActions), func(a Action) bool { return an.Node.Source.Place(a.Field).Flag != "" })
+	for _, a := range flagEdits {
+		notes = append(notes, "a flag overrides the configuration file: "+a.Text)
+	}
+	if slices.ContainsFunc(flagEdits, an.command.editsUnit) {
+		notes = append(notes, "after you edit the unit, run "+reloadCommand)
 	}
 	if !an.Planned {
 		return notes

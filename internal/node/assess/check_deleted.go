@@ -55,6 +55,7 @@ func (ch deletedFileCheck) deletionProblem(file string) (p problem.Problem, matt
 	// The warning has no Cause. With problem.FileDeleted, makesRedundant would drop the problem that the file is missing,
 	// and a deletion that is only possible must not hide that problem.
 	warning := finding.FileDeleted.At(file, deletedBy(deletion), "may delete", file)
+	warning.Hint += reloadAfterEditOf(deletion.File)
 	return problem.Problem{File: file, Warning: true, Finding: warning}, ch.mayAssignIn(file)
 }
 
@@ -76,6 +77,7 @@ func (ch deletedFileCheck) certainDeletionProblem(file string, deletion node.Del
 	hurtsNow := (len(pods) > 0 || mayHidePods) && !ch.Node.Running.Idle()
 	p = problem.Problem{File: file, Cause: problem.FileDeleted, Pods: pods, Warning: !hurtsNow,
 		Finding: finding.FileDeleted.At(file, deletedBy(deletion), "deletes", file)}
+	p.Finding.Hint += reloadAfterEditOf(deletion.File)
 	return p, hurtsNow || canHurtLater || startNeedsFile
 }
 
@@ -136,10 +138,7 @@ func (ch deletedFileCheck) candidates(p problem.Problem) (all []candidate) {
 	}
 	if deletion.File != "" {
 		text := fmt.Sprintf("in %s remove the command that deletes %s", deletion.File, p.File)
-		remove := Action{Kind: Manual, File: deletion.File, Text: text}
-		if ch.Node.Service != "" {
-			remove.Text += ", and run sudo systemctl daemon-reload"
-		}
+		remove := Action{Kind: Manual, File: deletion.File, Text: text, isManualEdit: true}
 		remove.effect = func(n *node.Snapshot) {
 			n.Deleted = filter(n.Deleted, func(d node.Deletion) bool { return d != deletion })
 		}

@@ -159,7 +159,7 @@ func (ch checker) gapActions(p problem.Problem) []Action {
 		// The archive's sender can put any text into g.Err, so it must not become an instruction. g.Next is ckpt's own text.
 		instruction = ch.command.verifyOnNode()
 	}
-	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, instruction)}}
+	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, instruction), isManualEdit: g.Next == "" && !ch.Node.Collected}}
 }
 
 // hasConfigError reports whether the kubelet refuses its configuration, which then has to be corrected before the state

@@ -282,7 +282,7 @@ func (f *Fix) Readmission() (losses, prevention []string) {
 	if losses != nil {
 		for _, a := range newSearch(ch.Scenario).solve().actions {
 			if a.edit != nil {
-				prevention = addOnce(prevention, a.Text)
+				prevention = addOnce(prevention, a.Text+reloadAfterEditOf(a.File))
 			}
 		}
 	}

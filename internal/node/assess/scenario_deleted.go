@@ -78,7 +78,8 @@ func deletionsByFile(snap *node.Snapshot) (all []node.Deletion) {
 
 // reviewDeletion returns the next step for a command that may delete a state file.
 func reviewDeletion(d node.Deletion) string {
-	return "read " + cmp.Or(d.File, d.By) + "; if a command in it can delete a state file, remove that command before the kubelet restarts"
+	return "read " + cmp.Or(d.File, d.By) + "; if a command in it can delete a state file, remove that command before the kubelet restarts" +
+		reloadAfterEditOf(d.File)
 }
 
 // refusalCode simulates the kubelet's start, and returns the finding code of the first problem for which the kubelet

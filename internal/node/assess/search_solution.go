@@ -148,6 +148,7 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 	unchangedNode := t.search.node
 	withoutFix := slices.DeleteFunc(t.actions(), Action.isFix)
 	out.actions = slices.Concat(asUsersChanges(unchangedNode.edit.settingActions(withoutFix)), withoutFix, fix)
+	out.actions = append(out.actions, unchangedNode.command.pendingReload(out.actions)...)
 	// ckpt fix checks the node again by itself. Without it, a separate step has to do that with the list of pods.
 	if fix == nil && len(withoutFix) > 0 && t.isPodListWorthAsking() && !unchangedNode.mayLackAPIServer() {
 		cmd := unchangedNode.command
@@ -186,7 +187,7 @@ func (out *solution) addProblems(t *trial, fix, closing []Action) {
 // instead of a drain, the operator may relax the setting for which pods are rejected. described is the problem that the
 // step solves. An alternative that a simulation has found also becomes the note of that problem.
 func (out *solution) addAlternatives(best *trial, i int, described *Problem) {
-	advised := best.steps[i]
+	advised, withReload := best.steps[i], best.search.node.command.withReload
 	ownAlternatives := filter(advised.actions, func(a Action) bool { return a.Instead })
 	out.actions = append(out.actions, ownAlternatives...)
 	for _, c := range advised.candidates {
@@ -194,13 +195,13 @@ func (out *solution) addAlternatives(best *trial, i int, described *Problem) {
 		// No two candidates of a problem have the same introduction, so it identifies the one that was chosen.
 		isAdvised := c.alternativeIntro == advised.alternativeIntro
 		if mayBeOffered && !isAdvised {
-			out.offer(described, c.alternativeIntro, best.search.alternativeTo(best, i, c))
+			out.offer(described, c.alternativeIntro, withReload(best.search.alternativeTo(best, i, c)))
 		}
 	}
 	if slices.ContainsFunc(advised.actions, Action.bringsCPUsOnline) {
 		const onPurpose = "if the CPUs are offline on purpose, "
 		offline := best.search.alternativeWithCPUsOffline(best)
-		out.offer(described, onPurpose+"do this instead", offline)
+		out.offer(described, onPurpose+"do this instead", withReload(offline))
 		if otherSteps := slices.DeleteFunc(best.actions(), Action.bringsCPUsOnline); offline != nil && inOneLine(offline) == inOneLine(otherSteps) {
 			described.note = note{text: onPurpose + "skip the step that brings them online"}
 		}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -37,7 +36,7 @@ func (x *search) mayRestartByItself() bool {
 	switch {
 	case n.Kubelet.Running, n.Kubelet.Stopped, n.Distribution == "Talos": // Talos cannot stop its kubelet
 		return false
-	case n.Kubelet.Outage == node.Failed, n.Live && n.HasOtherSettings():
+	case n.Kubelet.Outage.IsFailure(), n.Live && n.HasOtherSettings():
 		return true
 	case ch.Planned:
 		installed := ch.installedScenario()

@@ -230,28 +230,31 @@ var wrongFieldEntries = []Entry{{
 	Rank:  Wrapper,
 }}
 
+const reloadUnit = "; after you edit the unit or a drop-in of it, run sudo systemctl daemon-reload"
+
 var wrongFlag = Topic{Title: "A flag is wrong", Effect: Stops, Codes: codes(finding.ConfigRefused), Entries: []Entry{{
 	ID:    "unknown-flag",
 	Texts: []Text{"unknown flag: {flag}", "unknown shorthand flag: '{}' in {flag}"},
 	Says:  "it does not know the flag {flag}",
-	Cause: "possibly the name is misspelled, or an upgrade has removed the flag; look for it in kubeadm-flags.env and in the unit's drop-ins",
-	Rank:  Common,
+	Cause: "possibly the name is misspelled, or an upgrade has removed the flag; " +
+		"look for it in kubeadm-flags.env and in the unit's drop-ins" + reloadUnit,
+	Rank: Common,
 }, {
 	ID:    "bad-flag-value",
 	Texts: []Text{`invalid argument "{}" for "{flag}" flag: {}`, "flag needs an argument: {flag}"},
 	Says:  "the value of the flag {flag} is missing or not valid",
-	Cause: "the flag needs another value; kubelet --help shows which values it accepts",
+	Cause: "the flag needs another value; kubelet --help shows which values it accepts" + reloadUnit,
 	Rank:  Common,
 }, {
 	ID:    "bad-command-line",
 	Texts: []Text{"bad flag syntax: {}", "unknown command {}"},
 	Says:  "its command line has a word that is not a flag",
-	Cause: "possibly a value contains a space, or a flag lacks its dashes or its =",
+	Cause: "possibly a value contains a space, or a flag lacks its dashes or its =" + reloadUnit,
 	Rank:  Common,
 }, {
 	ID:    "flags-refused",
 	Texts: []Text{"failed to parse kubelet flag: {}"},
 	Says:  "it refuses its command line",
-	Cause: "a flag is unknown or malformed, or its value is not valid",
+	Cause: "a flag is unknown or malformed, or its value is not valid" + reloadUnit,
 	Rank:  Wrapper,
 }}}

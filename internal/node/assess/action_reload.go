@@ -1,0 +1,54 @@
+package assess
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+)
+
+// reloadCommand makes systemd read its units again. Until then, it starts the kubelet with the old command line.
+const reloadCommand = "sudo systemctl daemon-reload"
+
+func (cmd commands) reloadAction() Action {
+	return Action{Kind: Manual, Text: cmd.whereToStep(inNodeShell) + reloadCommand, Run: reloadCommand}
+}
+
+// withReload returns the actions with a reload after the last edit of a unit. Edits that bring the kubelet up for a drain get a
+// reload of their own.
+func (cmd commands) withReload(actions []Action) (all []Action) {
+	for i, a := range actions {
+		all = append(all, a)
+		editsAgain := func(later Action) bool { return later.phase() == a.phase() && cmd.editsUnit(later) }
+		if cmd.editsUnit(a) && !slices.ContainsFunc(actions[i+1:], editsAgain) {
+			reload := cmd.reloadAction()
+			reload.when = a.when
+			all = append(all, reload)
+		}
+	}
+	return all
+}
+
+// editsUnit reports whether an action edits a systemd unit or one of its drop-ins. Alternatives do not count.
+func (cmd commands) editsUnit(a Action) bool {
+	isEdit := a.Kind == SetConfig || a.Kind == RemoveConfig || a.Kind == CorrectConfig || a.isManualEdit
+	// If no file is named for a flag, the operator may well put it into the unit.
+	isFlagOfUnit := a.Flag != "" && a.File == "" && cmd.Node.Service != "" && cmd.Node.GeneratedFrom == ""
+	return isEdit && !a.Instead && (node.IsUnitFile(a.File) || isFlagOfUnit)
+}
+
+// pendingReload returns the reload that a failing kubelet needs for an earlier edit of its unit. It returns nil if there is no such
+// edit, or if the actions edit the unit again, and so get a reload anyway.
+func (cmd commands) pendingReload(actions []Action) []Action {
+	if cmd.Node.Kubelet.Outage != node.AwaitsReload || slices.ContainsFunc(actions, cmd.editsUnit) {
+		return nil
+	}
+	return []Action{cmd.reloadAction()}
+}
+
+// reloadAfterEditOf returns the words that end an instruction to edit a file. They are "" unless the file belongs to a unit.
+func reloadAfterEditOf(file string) string {
+	if !node.IsUnitFile(file) {
+		return ""
+	}
+	return "; after the edit, run " + reloadCommand
+}
