@@ -6,9 +6,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 )
 
-// reloadCommand makes systemd read its units again. Until then, it starts the kubelet with the old command line.
-const reloadCommand = "sudo systemctl daemon-reload"
-
 func (cmd commands) reloadAction() Action {
 	return Action{Kind: Manual, Text: cmd.whereToStep(inNodeShell) + reloadCommand, Run: reloadCommand}
 }
@@ -43,12 +40,4 @@ func (cmd commands) pendingReload(actions []Action) []Action {
 		return nil
 	}
 	return []Action{cmd.reloadAction()}
-}
-
-// reloadAfterEditOf returns the words that end an instruction to edit a file. They are "" unless the file belongs to a unit.
-func reloadAfterEditOf(file string) string {
-	if !node.IsUnitFile(file) {
-		return ""
-	}
-	return "; after the edit, run " + reloadCommand
 }

@@ -170,3 +170,14 @@ func formatAmount(bytes uint64) string {
 
 // ApplyOtherSettings is the instruction for a node whose own settings differ from those that flags such as --config describe.
 const ApplyOtherSettings = "give the kubelet the settings that your flags describe"
+
+// reloadCommand makes systemd read its units again. Until then, it starts the kubelet with the old command line.
+const reloadCommand = "sudo systemctl daemon-reload"
+
+// reloadAfterEditOf returns the words that end an instruction to edit a file. They are "" unless the file belongs to a unit.
+func reloadAfterEditOf(file string) string {
+	if !node.IsUnitFile(file) {
+		return ""
+	}
+	return "; after the edit, run " + reloadCommand
+}

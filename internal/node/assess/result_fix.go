@@ -294,3 +294,8 @@ func (f *Fix) Readmission() (losses, prevention []string) {
 
 // MayCrash reports whether the kubelet may crash soon after its start, because of pods that are running.
 func (r *Result) MayCrash() bool { return slices.ContainsFunc(r.Main.found, isPossibleCrash) }
+
+// NeverGetsGoodAnswer reports whether the answer for the node stays unknown even after a repair.
+func (r *Result) NeverGetsGoodAnswer() bool {
+	return (&Scenario{Node: r.Snapshot, Options: r.Options}).neverGetsGoodAnswer()
+}

@@ -47,8 +47,3 @@ func (s *Scenario) whereToStep(p place) string {
 func (s *Scenario) neverGetsGoodAnswer() bool {
 	return s.Node.Gaps.Has(gap.Model) || (s.Node.Gaps.Has(gap.Config) && s.Node.Live && !s.lacksLiveEvidence())
 }
-
-// NeverGetsGoodAnswer reports whether the answer for the node stays unknown even after a repair.
-func (r *Result) NeverGetsGoodAnswer() bool {
-	return (&Scenario{Node: r.Snapshot, Options: r.Options}).neverGetsGoodAnswer()
-}
