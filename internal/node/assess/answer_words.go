@@ -104,6 +104,7 @@ func wordProblems(a *Answer) Wording {
 			w.Causes = addOnce(w.Causes, separateProblem+row)
 		}
 	}
+	w.Causes = addOnce(w.Causes, a.advice.againstRepair...)
 	for _, p := range slices.Concat(problems, separate) {
 		w.Notes = addOnce(w.Notes, p.note.String())
 	}

@@ -24,6 +24,8 @@ type solution struct {
 	nodeStops bool
 	// stops is set if one of the problems that are asked about stops the kubelet.
 	stops bool
+	// againstRepair says why the actions evict pods, and do not just repair a lost or damaged file.
+	againstRepair []string
 	// costs say what the actions take from running pods.
 	costs []string
 	notes []note
@@ -58,6 +60,7 @@ func (x *search) solve() solution {
 	out.addCostsOfActions()
 	out.addChecks(best)
 	out.costs = append(out.costs, best.costsOnReturn...)
+	out.againstRepair = best.reasonsAgainstRepair()
 	out.addNoteOnAvoidingDrain(best)
 	out.addRunningInit(best)
 	out.adviseNewerCkpt(x.node.Node)
@@ -279,7 +282,7 @@ func wordHiddenHarm(d Problem, unchangedNode checker) Problem {
 			return d
 		}
 		reasons := addOnce(rejectionMessages(unchangedNode.Node, d.Problem), d.cause)
-		d.cause, d.details = "a repair alone is not enough: afterwards, "+strings.Join(reasons, "; "), nil
+		d.cause, d.details = repairIsNotEnough+"afterwards, "+strings.Join(reasons, "; "), nil
 	}
 	d.headline = ""
 	return d
