@@ -189,3 +189,17 @@ func TestEveryAnswerSaysThatDevicesNeedThePods(t *testing.T) {
 	saysNot(t, "verify -o tsv --root "+root+dir+"cpu_manager_state", clause)
 	says(t, "verify "+root+" "+examplesDir+"healthy-node.tar.gz", exitGood, "1 node has devices that could not be checked.")
 }
+
+// On such a release, a later check cannot name the pods to recreate.
+func TestUnknownReleaseIsNotUncordonedWithUnrecordedDevices(t *testing.T) {
+	for _, files := range [][]string{{fakenode.DeviceFile}, {fakenode.DeviceFile, fakenode.CPUFile}} {
+		n := newPodNode(t, podNeeds{extended: oneGPU})
+		n.Others["usr/bin/kubelet"] = "\x00v1.39.2\x00"
+		for _, file := range files {
+			n.Files[file] = []byte{}
+		}
+		line := "verify " + strings.Join(n.write(false), " ")
+		saysInOrder(t, line, "kubectl cordon", "start the kubelet", "recreate every pod on this node that requests devices", "wait until", "kubectl uncordon")
+		saysNot(t, line, checkAgain)
+	}
+}

@@ -17,9 +17,12 @@ func (ch checker) recreateWithLostDevices(p problem.Problem) []Action {
 	cordon.note = "the cordon keeps new pods from getting a device that is still in use. " +
 		"It does not hold back pods that tolerate a cordon, as those of DaemonSets do; keep such pods off the node if they request devices"
 	var steps []Action
-	if ch.knowsDeviceUsers(p) {
+	switch {
+	case ch.knowsDeviceUsers(p):
 		steps = ch.evict.endUnderCordon(filter(p.Pods, ch.mayRun))
-	} else {
+	case ch.neverGetsGoodAnswer(): // a later check could not name the pods either
+		steps = ch.endAllDeviceUsers()
+	default:
 		steps = []Action{ch.askForDeviceUsers()}
 	}
 	return slices.Concat([]Action{cordon}, steps, []Action{uncordonAction(nodeName)})
@@ -42,4 +45,16 @@ func (ch checker) askForDeviceUsers() Action {
 			"The kubelet writes it when a plugin registers. Extended resources are requested by " + namedPods(ch.Node, requesting)
 	}
 	return step
+}
+
+// endAllDeviceUsers returns the steps for a kubelet on which ckpt cannot find out which pods have devices.
+func (ch checker) endAllDeviceUsers() []Action {
+	end := Action{Kind: Manual, when: restarting,
+		Text: "once the device plugins have registered, " + mayNotReturn.instruction("recreate every pod on this node that requests devices"),
+		note: "ckpt cannot check the devices of this kubelet. After the uncordon, a new pod may get the device of any pod that was not recreated"}
+	in := ch.startInput()
+	if requesting, _ := in.PodsRequestingDevices(); requesting != nil {
+		end.note += ". Extended resources are requested by " + namedPods(ch.Node, requesting)
+	}
+	return []Action{end, {Kind: Manual, Text: "wait until the old pods have ended", when: restarting}}
 }
