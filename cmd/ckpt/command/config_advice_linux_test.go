@@ -108,3 +108,18 @@ func TestAdviceNamesTheFault(t *testing.T) {
 		})
 	}
 }
+
+func TestAdviceToAllowManyNUMANodesWarnsOfAHang(t *testing.T) {
+	for count, hangs := range map[int]bool{16: false, 34: true} {
+		n, root := newFakeNode(t), t.TempDir()
+		for len(n.CPUs) < count {
+			n.CPUs, n.MemoryKiB = append(n.CPUs, []int{14 + len(n.CPUs)}), append(n.MemoryKiB, n.MemoryKiB[0])
+		}
+		n.Config["topologyManagerPolicy"] = "single-numa-node"
+		n.Write(root)
+		_, out, errs := runCkpt("verify", "--root", root)
+		if !strings.Contains(out, "set max-allowable-numa-nodes") || strings.Contains(out, "may hang when it admits") != hangs {
+			t.Errorf("%d NUMA nodes: want a higher limit, and a warning of a hang: %t\n%s", count, hangs, out+errs)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/utils/cpuset"
 
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
@@ -31,7 +32,12 @@ const numaLimitField = "topologyManagerPolicyOptions.max-allowable-numa-nodes"
 // kubelet accepts on this machine: the number of NUMA nodes, but no less than the kubelet's default.
 func (co corrector) fittingNUMALimit() candidate {
 	limit := max(startup.DefaultMaxNUMANodes, len(co.Node.Machine.Nodes))
-	return changing(co.edit.setText(numaLimitField, strconv.Itoa(limit)))
+	raise := changing(co.edit.setText(numaLimitField, strconv.Itoa(limit)))
+	if limit <= admission.MaxNUMANodes {
+		return raise
+	}
+	return raise.noting("with " + strconv.Itoa(limit) + " NUMA nodes, the kubelet may hang when it admits a pod, " +
+		"because it tries every combination of them. If pods need no NUMA alignment, set topologyManagerPolicy to none instead")
 }
 
 // correctionsForValue returns the corrections for p.Was, a value of p.Field that the kubelet refuses. The preferred one

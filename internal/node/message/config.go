@@ -153,7 +153,8 @@ var wrongPolicyEntries = []Entry{{
 	ID:    "too-many-numa-nodes",
 	Texts: []Text{TooManyNUMANodes},
 	Says:  "the machine has more than {limit} NUMA nodes",
-	Cause: "the topology manager has a limit; set its option max-allowable-numa-nodes to the number of NUMA nodes",
+	Cause: "the topology manager has a limit; set its option max-allowable-numa-nodes to the number of NUMA nodes, or use the policy none. " +
+		"With more than 16 NUMA nodes and a higher limit, the kubelet may hang when it admits a pod",
 }}
 
 const configHeader = "the file of --config and each drop-in need apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"
