@@ -142,3 +142,22 @@ func TestFitsNamesTheContainerInTheWay(t *testing.T) {
 		t.Errorf("want only other pods to be in the way of the large container:\n%s", out)
 	}
 }
+
+func TestFitsSaysWhyWholeCPUsAreShared(t *testing.T) {
+	const whole, reason = `{"name":"app","resources":{"limits":{"cpu":"2","memory":"1Gi"}}}`, "not Guaranteed, because "
+	root, manifest := runningNode(t, func(*fakenode.Node) {}), t.TempDir()+"/pod.json"
+	for _, c := range []struct{ spec, flags, want string }{
+		{`"initContainers":[{"name":"setup"}],"containers":[` + whole + `]`, "", "container setup has no cpu limit"},
+		{`"containers":[{"name":"app","resources":{"requests":{"cpu":"1"},"limits":{"cpu":"2","memory":"1Gi"}}}]`, "",
+			"container app has a cpu request of 1 and a limit of 2"},
+		{`"containers":[` + whole + `]`, "", ""},
+		{`"containers":[{"name":"app","resources":{"requests":{"cpu":"100m"}}}]`, "", ""},
+		{`"initContainers":[{"name":"setup"}],"containers":[` + whole + `]`, " --set cpuManagerPolicy=none", ""},
+	} {
+		setContent(t, manifest, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"new"},"spec":{`+c.spec+`}}`)
+		code, out, errs := runCkpt(strings.Fields("explain --root " + root + " --fits " + manifest + c.flags)...)
+		if code != exitGood || strings.Contains(out, reason+c.want) != (c.want != "") {
+			t.Errorf("%s%s: exit code %d, want 0 and the reason %q:\n%s", c.spec, c.flags, code, c.want, out+errs)
+		}
+	}
+}

@@ -22,6 +22,8 @@ type Fit struct {
 	HasOneContainer bool `json:"-"`
 	// OnEmptyNode is the verdict if the node had no other pods. It is set only if the pod is rejected.
 	OnEmptyNode admission.Fit `json:"-"`
+	// WhyShared says why a pod that requests whole CPUs would get no exclusive CPUs under the static policy, or is "".
+	WhyShared string `json:"-"`
 	// Steps say how to get a definite answer. They are set only if the verdict is unknown.
 	Steps FitSteps `json:"-"`
 	admission.Fit

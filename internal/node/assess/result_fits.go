@@ -6,6 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
@@ -29,7 +30,25 @@ func (r *Result) Fits(spec *inventory.Spec, podArgument string) Fit {
 		result.Unchecked = append(result.Unchecked, "the CPUs that DRA driver "+dradriver.CPUDriver+" assigns through claims")
 	}
 	result.HasOneContainer = len(spec.Containers) == 1
+	if len(result.Containers) > 0 && r.mainChecker().settings().StaticCPU() {
+		result.WhyShared = whyNewPodIsShared(asCreated(spec, releases[len(releases)-1]))
+	}
 	return result
+}
+
+// whyNewPodIsShared returns the reason if a pod requests whole CPUs, but is not Guaranteed. Otherwise it returns "".
+func whyNewPodIsShared(spec *inventory.Spec) string {
+	pod := kubelet.PodResources{PodLevelResources: spec.Resources, ContainerResources: map[string]kubelet.Requirements{}}
+	requestsWholeCPUs := false
+	for _, c := range spec.Containers {
+		pod.ContainerResources[c.Name] = c.Resources
+		withoutLimits := kubelet.Requirements{Requests: c.Resources.Requests} // a wrong limit is one of the reasons
+		requestsWholeCPUs = requestsWholeCPUs || holdings.WholeCPUs(withoutLimits, false /* needsLimit */) > 0
+	}
+	if !requestsWholeCPUs || holdings.IsGuaranteed(pod) {
+		return ""
+	}
+	return "the pod would get no exclusive CPUs: it is not Guaranteed, because " + whyNotGuaranteed(pod)
 }
 
 // commonFit returns the last of the answers of several releases, provided that they all agree. If they differ only on
