@@ -70,6 +70,18 @@ check 'systemctl stop, edit, daemon-reload and start' '
 	cp upheld /run/output; pastes "sudo systemctl start .*"; systemctl is-active companion'
 systemctl stop companion
 
+# For a moment after each automatic restart, the unit does not count as failing.
+names_reload() { exits 3 ckpt verify && says "has changed since systemd loaded it" && says "sudo systemctl daemon-reload"; }
+check 'daemon-reload after the edit of a drop-in' '
+	conf=$UNITS/kubelet.service.d/case.conf
+	drop_in [Service] Environment=KUBELET_EXTRA_ARGS=--no-such-flag
+	systemctl restart kubelet; await is auto-restart
+	exits 1 ckpt verify; says "in $conf remove --no-such-flag"
+	advice; cp /run/output steps
+	sed -i s/--no-such-flag// $conf; await names_reload
+	cp steps /run/output; pastes "sudo systemctl daemon-reload"; healthy'
+drop_in [Unit]
+
 check 'mv of a directory' '
 	systemctl stop kubelet; rm $CPU; mkdir $CPU
 	advice; pastes "sudo mv .*"; test -d $CPU.old
