@@ -13,7 +13,8 @@ import (
 // but a drain can fail, and an edit can be mistyped.
 
 // StartCondition returns the words before a start that follows a check. expectsBad is set if the check has a bad answer even
-// if all goes well, as after an accepted loss. acceptsUnknown is for a node that never gets a good answer, and for a kubelet that was already down.
+// if all goes well, as after an accepted loss. acceptsUnknown is for a node that never gets a good answer, and for a kubelet
+// that was already down.
 func StartCondition(expectsBad, acceptsUnknown bool) string {
 	switch {
 	case expectsBad:
