@@ -27,12 +27,7 @@ func (o *fixOptions) resolvePaths(cmd *cobra.Command) (files []string, err error
 		return nil, err
 	}
 	if found == nil || found.Bare { // no node, or only a copy of the kubelet's directory
-		files, err = o.filesIn(cmd, dir)
-		if err == nil && !o.undo {
-			o.kubeletDir = found
-			printNote(cmd, dir+" is not a whole node, so each file is checked alone and is not adapted to a machine")
-		}
-		return files, err
+		return o.resolveDirOfFiles(cmd, dir, found)
 	}
 	o.paths = nil // from here on, this is a fix of the whole node
 	if o.root == "" && found.Root != "" {
@@ -40,6 +35,23 @@ func (o *fixOptions) resolvePaths(cmd *cobra.Command) (files []string, err error
 	}
 	o.root = found.Root
 	return nil, nil
+}
+
+// resolveDirOfFiles returns the files in dir, which is not a whole node. bare is set if dir is a copy of a kubelet's directory.
+// For a repair, it fails if a file cannot be read, and prints a note that each file is checked alone.
+func (o *fixOptions) resolveDirOfFiles(cmd *cobra.Command, dir string, bare *host.Options) ([]string, error) {
+	files, err := o.filesIn(cmd, dir)
+	if err != nil || o.undo {
+		return files, err
+	}
+	for _, file := range files {
+		if _, err := o.readBytes(cmd, file); err != nil {
+			return nil, asUndecided(err)
+		}
+	}
+	o.kubeletDir = bare
+	printNote(cmd, dir+" is not a whole node, so each file is checked alone and is not adapted to a machine")
+	return files, nil
 }
 
 // fixKubeletDir carries out the job for a copy of only the kubelet's directory. Intact files may still not fit the copy's

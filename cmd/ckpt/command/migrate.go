@@ -76,7 +76,7 @@ a write: the loss has made the file inconsistent, so the kubelet may not start.`
 // parseFlags validates the flags for migrating o.source. It sets the target o.to, and o.opts, the options for reading the
 // source files.
 func (o *migrateOptions) parseFlags(cmd *cobra.Command) (err error) {
-	if o.source.isDir && (o.out != "" || !o.inPlace && !o.dryRun) {
+	if lacksDestination := !o.inPlace && !o.dryRun; o.source.isDir && (o.out != "" || lacksDestination) {
 		return errors.New("a directory is migrated in place: give --in-place or --dry-run, and no --output")
 	}
 	if err := cmp.Or(o.checkDestination(o.source.path), o.checkOutputIsNotSource(o.source.path)); err != nil {
@@ -149,7 +149,8 @@ func (o *migrateOptions) run(cmd *cobra.Command, args []string) (err error) {
 	summary := &migrateSummary{SchemaVersion: 1, DryRun: o.dryRun, Files: files}
 	code, cause := o.checkCanWrite(files)
 	if code == exitGood {
-		if cause = o.writeMigrated(cmd, files); cause != nil {
+		cause = o.writeMigrated(cmd, files)
+		if cause != nil {
 			code, summary.writeFailed = exitUndecided, true
 		}
 	} else if !o.dryRun {

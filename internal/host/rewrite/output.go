@@ -37,7 +37,8 @@ func WriteOutput(f *File) (err error) {
 		return err
 	}
 	if len(f.Old) > 0 {
-		if f.Backup, err = backUpOutput(f.Path, f.Old); err != nil {
+		f.Backup, err = backUpOutput(f.Path, f.Old)
+		if err != nil {
 			return explainError(f.Path, err)
 		}
 	}
