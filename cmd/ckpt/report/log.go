@@ -395,6 +395,8 @@ func (f File) writeNoMessage(p *page.Page) {
 		sentence = "empty; the command before the pipe printed nothing."
 	case f.Log.NoEntries:
 		sentence = "the journal has no entries for that unit or time."
+	case !f.Log.IsLog:
+		sentence = "the text does not look like a log, and has no known error, so ckpt cannot tell what happened."
 	default:
 		lines := words.Count(f.Log.Lines, "line", "lines")
 		sentence = "no known error about state files, CPUs, memory, devices or claims in " + lines + "."
