@@ -107,6 +107,11 @@ func (o *fixOptions) chooseChange(nodes *fileNodes, q judgement.Question) (repai
 		}
 	}
 	judged := judgement.Of(blob, q)
+	if judged.Verdict.Kind == kubelet.Unknown && remedy.RefusalOf(judged.Fix) != nil && isLogWithoutStateFile(q.Name, blob, false /* anyText */) {
+		change := remedy.Refused(&remedy.Refusal{Condition: "a log or a list of events, not a state file"})
+		change.File = q.Name
+		return repair.NamedFile{Change: change, Foreign: true}, nil
+	}
 	change := judged.Fix
 	if o.reseal {
 		change = judged.Reseal

@@ -42,7 +42,7 @@ func TestFixOfOtherDirectories(t *testing.T) {
 	}{
 		{"state files", "mkdir x; cp bad/var/lib/kubelet/*_state x", "x", 0, "Done: wrote x/cpu_manager_state."},
 		{"a kubelet's directory", "cp -a bad/var/lib/kubelet x", "x", 3, "Done: wrote x/cpu_manager_state."},
-		{"undo of state files", "cp -a bad/var/lib/kubelet x", "--undo x", 3, "ckpt fix --undo x/FILE"},
+		{"undo of state files", "cp -a bad/var/lib/kubelet x", "--undo x", 0, "There is nothing to undo"},
 		{"several nodes", "true", "all", 2, "has several; name one of them, such as all/a"},
 		{"two directories", "true", "all/a bad", 3, "as the only PATH"},
 		{"an archive", "tar cf x.tar bad", "x.tar", 2, "is an archive"},

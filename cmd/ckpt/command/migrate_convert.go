@@ -33,7 +33,8 @@ func (o *migrateOptions) convertFile(path string) *migratedFile {
 	opts := optionsFor(path, blob, o.opts)
 	judged := judgeOptions{question: judgement.Question{Options: opts}}.judgeContent(path, blob, nil /* onNode */, nil /* search */)
 	f.old, f.source = orEmpty(blob), judged.Verdict
-	if f.source.Kind == kubelet.Unknown && f.source.State != kubelet.StateDamaged {
+	mayBeDamagedStateFile := f.source.State == kubelet.StateDamaged && judged.Log == nil
+	if f.source.Kind == kubelet.Unknown && !mayBeDamagedStateFile {
 		f.recordForeign(judged)
 		return f
 	}

@@ -51,8 +51,9 @@ func TestCommandsAgreeOnWhatAPathIs(t *testing.T) {
 	memory := contentOf(t, "../../../examples/valid/memory_manager_state")
 	migrateDir(t, map[string]string{
 		"file.json": memory, "plain/memory_manager_state": memory, "loose/copy.json": memory, "empty": "",
-		"quoted":      strings.Replace(memory, `ments":3`, `ments":"3"`, 1),
-		"node.tar.gz": contentOf(t, "../../../examples/healthy-node.tar.gz"),
+		"quoted":       strings.Replace(memory, `ments":3`, `ments":"3"`, 1),
+		"node.tar.gz":  contentOf(t, "../../../examples/healthy-node.tar.gz"),
+		"journal.json": strings.Repeat(contentOf(t, "../testdata/released/250bc055/journal.json"), 2),
 		"kubelet.log": `E0101 10:00:00.000000 12 kubelet.go:1511] "Failed to start ContainerManager" err="start cpu manager error: ` +
 			`could not restore state from checkpoint: checkpoint is corrupted"` + "\n",
 	})
@@ -67,7 +68,8 @@ func TestCommandsAgreeOnWhatAPathIs(t *testing.T) {
 		{"node/var/lib/kubelet", onNode, onNode, "\n" + migrated, exitGood},
 		{"node", onNode, onNode, "\n" + migrated, exitGood},
 		{"node.tar.gz", "kubelet 1.34 will start", "is an archive", "is an archive", exitUsage},
-		{"kubelet.log", "is a log", "is text, but not JSON", "is a log", exitUndecided},
+		{"kubelet.log", "is a log", "is a log", "is a log", exitUndecided},
+		{"journal.json", "is a log", "is a log", "is a log", exitUndecided},
 		{"quoted", "is damaged", "undo this damage", "is damaged", exitBad},
 		{"empty", "the file is empty", "the file is empty", "the file is empty", exitBad},
 		{"missing", "does not exist", "does not exist", "does not exist", exitUndecided},
