@@ -2,6 +2,7 @@ package command
 
 import (
 	"maps"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -41,5 +42,13 @@ func TestDrainInPlaceOfARepairHasItsReason(t *testing.T) {
 			}
 			saysNot(t, "fix --dry-run --allow-loss "+flags, notEnough) // its plan has the same facts
 		})
+	}
+}
+
+// With a planned change, the drain may be needed for the change, so the reason against a repair is only a note.
+func TestReasonAgainstRepairBesideAChange(t *testing.T) {
+	_, out, _ := runCkpt("verify", "--set", "reservedSystemCPUs=0-2", "testdata/collect-format-1.tar.gz")
+	if !regexp.MustCompile(`note +a repair alone is not enough`).MatchString(out) || strings.Count(out, "a repair alone") != 1 {
+		t.Errorf("want the reason once, as a note:\n%s", out)
 	}
 }

@@ -60,7 +60,13 @@ func (x *search) solve() solution {
 	out.addCostsOfActions()
 	out.addChecks(best)
 	out.costs = append(out.costs, best.costsOnReturn...)
-	out.againstRepair = best.reasonsAgainstRepair()
+	for _, reason := range best.reasonsAgainstRepair() {
+		if x.node.Planned { // the change may need the drain anyway, so the repair is not its cause
+			out.notes = append(out.notes, note{text: reason})
+		} else {
+			out.againstRepair = append(out.againstRepair, reason)
+		}
+	}
 	out.addNoteOnAvoidingDrain(best)
 	out.addRunningInit(best)
 	out.adviseNewerCkpt(x.node.Node)
