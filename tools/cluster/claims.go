@@ -18,6 +18,7 @@ import (
 // check may warn while claims come and go. Then each fault has to be named, and to have the
 // effect that ckpt predicts.
 func (c *cluster) claimTrials(checks int, seed uint64) error {
+	// Only a directory can have containerd 1.6. For a version, there is no such program, and so no output.
 	if version, _ := output(exec.Command(filepath.Join(c.containerd, "containerd"), "--version")); strings.Contains(version, " 1.6.") {
 		return errors.New("containerd 1.6 ignores CDI devices: choose 1.7 or later with -containerd")
 	}

@@ -72,9 +72,7 @@ func (o *destination) checkDestination(path string) error {
 
 // checkOutputIsNotSource refuses an --output that is the input file at path.
 func (o *destination) checkOutputIsNotSource(path string) error {
-	source, _ := os.Stat(path) // if either file is missing, SameFile is false
-	target, _ := os.Stat(o.out)
-	if o.out != stdoutPath && os.SameFile(source, target) {
+	if o.out != stdoutPath && rewrite.IsSameFile(path, o.out) {
 		return fmt.Errorf("%q is the file itself: give --in-place to replace it", o.out)
 	}
 	return nil

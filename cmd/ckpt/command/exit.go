@@ -78,8 +78,8 @@ func printError(cmd *cobra.Command, err error) {
 	fmt.Fprintf(cmd.ErrOrStderr(), "ckpt: %s\n", errorText(err))
 }
 
-// errorText returns the message of err, made safe for a terminal. ckpt's own line breaks stay. ckpt quotes the user's text
-// in its messages, but the system's errors have their paths as they are, so those are escaped here.
+// errorText returns the message of err, made safe for a terminal, and keeps its line breaks. A system error does not quote its
+// path as ckpt's own messages do, so a line break in that path is escaped here.
 func errorText(err error) string {
 	text := err.Error()
 	if system, ok := errors.AsType[*fs.PathError](err); ok {

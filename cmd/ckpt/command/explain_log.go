@@ -213,12 +213,14 @@ func (o *explainOptions) readLogs(cmd *cobra.Command, paths []string, anyText bo
 	return logs, notLogs, nil
 }
 
-// hasNodeAndMore reports whether paths have a node and something else. The node may also be that of --root, if a path lies
-// outside it.
+// hasNodeAndMore reports whether the user has named a node and some other path. With --root, any path that does not exist below
+// that directory counts as the other path.
 func (o *explainOptions) hasNodeAndMore(cmd *cobra.Command, paths []string) bool {
 	return slices.ContainsFunc(paths, func(path string) bool {
-		if _, err := o.newReader(cmd).Stat(path); o.root != "" && input.IsAbsent(err) {
-			return true
+		if o.root != "" {
+			if _, err := o.newReader(cmd).Stat(path); input.IsAbsent(err) {
+				return true
+			}
 		}
 		return len(paths) > 1 && host.FindPlaces(host.Options{Root: o.root}, pipesOf(cmd), []string{path}) != nil
 	})

@@ -379,8 +379,8 @@ func (o *fixOptions) openKeyboard(cmd *cobra.Command) (keyboard io.Reader, done 
 	return nil, func() {}
 }
 
-// askToContinue asks whether to continue, and reports whether the answer is yes. answered is false if nothing could be read, as
-// when sudo keeps the terminal to itself.
+// askToContinue asks whether to continue, and reports whether the answer is yes. answered is false if nothing could be read.
+// That happens in a pipe under some versions of sudo-rs.
 func askToContinue(cmd *cobra.Command, keyboard io.Reader) (yes, answered bool) {
 	fmt.Fprint(cmd.OutOrStdout(), "Continue? [y/N] ")
 	answer, err := bufio.NewReader(keyboard).ReadString('\n')

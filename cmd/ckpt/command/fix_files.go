@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
@@ -108,7 +109,7 @@ func (o *fixOptions) chooseChange(nodes *fileNodes, q judgement.Question) (repai
 	}
 	judged := judgement.Of(blob, q)
 	if judged.Verdict.Kind == kubelet.Unknown && remedy.RefusalOf(judged.Fix) != nil && isLogWithoutStateFile(q.Name, blob, false /* anyText */) {
-		change := remedy.Refused(&remedy.Refusal{Condition: "a log or a list of events, not a state file"})
+		change := remedy.Refused(&remedy.Refusal{Condition: fileanswer.LogInsteadOfFile})
 		change.File = q.Name
 		return repair.NamedFile{Change: change, Foreign: true}, nil
 	}

@@ -37,8 +37,8 @@ PATH is a state file, - for standard input, a directory of state files, or the
 root directory of one node. Say where to write with -o or --in-place. A
 directory needs --in-place, and either all its files are migrated or none.
 
-migrate keeps a backup of each file that it replaces. To take back a migration
-in place, run ckpt fix --undo PATH.
+migrate keeps a backup of each file that it replaces, unless that file is empty.
+To take back a migration in place, run ckpt fix --undo PATH.
 
 migrate refuses a corrupt file, and needs --allow-loss if data would be lost.
 It warns if the result itself would stop the kubelet, even if the source had the
@@ -237,7 +237,7 @@ func (o *migrateOptions) writeMigrated(cmd *cobra.Command, all []*migratedFile) 
 			changed = append(changed, f)
 		}
 	}
-	err := o.writeFiles(cmd, o.source.root, changes)
+	err := o.writeFiles(cmd, o.source.reader.Root, changes)
 	for i, c := range changes {
 		f := changed[i]
 		f.Written, f.Restored, f.Backup = c.Written, c.Restored, c.Backup

@@ -33,7 +33,7 @@ type migrateSummary struct {
 	Files         []*migratedFile `json:"files"`
 
 	undo        string // the command that takes the migration back; "" if there is none
-	writeFailed bool
+	writeFailed bool   // the files were converted, but could not be written to their destination
 }
 
 // migratedFile is one file of ckpt migrate: its converted bytes, what the conversion loses, and whether it was written.
@@ -63,7 +63,7 @@ type migratedFile struct {
 	source, result kubelet.Verdict
 	old, new       []byte   // the source (nil if followRename has chosen a new file), and the result
 	code           exitCode // exitGood unless reading or converting the file has failed
-	// These are rows below Error.
+	// cause, fix and next are the rows that the text prints below Error.
 	cause, fix, next string
 
 	writerGates        map[string]bool // the target's feature gates that differ from its defaults
@@ -72,6 +72,8 @@ type migratedFile struct {
 }
 
 func (f *migratedFile) losesData() bool { return len(f.Losses) > 0 || len(f.Gaps) > 0 }
+
+func (f *migratedFile) staysWritten() bool { return f.Written && !f.Restored }
 
 // hasNewError reports whether the converted file has an error that its source did not have.
 func (f *migratedFile) hasNewError() bool {
@@ -146,14 +148,15 @@ func (f *migratedFile) noteOnGate() string {
 	return "kubelet " + f.Release + " reads this file only with the feature gate " + gate + ", which is off by default"
 }
 
-// undoCommand returns the command that takes back a migration that ckpt-fix.log records. Otherwise it returns "".
+// undoCommand returns the command that takes the migration back. It returns "" if nothing was written, or if the result
+// went to an --output that is not a state file, because ckpt-fix.log does not record such a write.
 func (o *migrateOptions) undoCommand(files []*migratedFile) string {
 	path, isLogged := o.source.path, o.inPlace
 	if o.out != "" {
 		path = o.out
 		_, isLogged = rewrite.KubeletDir(o.out)
 	}
-	if !isLogged || !slices.ContainsFunc(files, func(f *migratedFile) bool { return f.Written && !f.Restored }) {
+	if !isLogged || !slices.ContainsFunc(files, (*migratedFile).staysWritten) {
 		return ""
 	}
 	command := "ckpt fix --undo " + termtext.ShellPath(path)
@@ -202,7 +205,7 @@ func lossError(files []*migratedFile) error {
 func (o *migrateOptions) noteOnNode(files []*migratedFile) string {
 	for _, f := range files {
 		// A kubelet's directory can be anywhere, so the name of the file decides.
-		if _, isStateFile := rewrite.KubeletDir(f.Out); !isStateFile || !f.Written || f.Restored {
+		if _, isStateFile := rewrite.KubeletDir(f.Out); !isStateFile || !f.staysWritten() {
 			continue
 		}
 		verify := "ckpt verify"

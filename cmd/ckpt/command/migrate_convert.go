@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -99,13 +100,13 @@ func (o *migrateOptions) findBetterGates(f *migratedFile, opts kubelet.Options) 
 	}
 }
 
-// recordForeign records that the source, whose judgement is judged, is no state file of the kubelet.
+// recordForeign records that the source is not a state file of the kubelet, and says what it is instead.
 func (f *migratedFile) recordForeign(judged report.File) {
 	f.Error, f.code = "it is not a state file of the kubelet", exitUndecided
 	fault := finding.FirstOfSeverity(judged.Verdict.Findings, finding.Error)
 	switch {
 	case judged.Log != nil:
-		f.Error = "it is a log or a list of events, not a state file"
+		f.Error = "it is " + fileanswer.LogInsteadOfFile
 		if !pipename.Is(f.File) {
 			f.next = "ckpt explain " + termtext.ShellPath(f.File)
 		}

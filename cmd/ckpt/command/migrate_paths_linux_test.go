@@ -14,7 +14,7 @@ import (
 // migrateDir changes to a new directory with a copy of the example node in "node". files maps further paths to their content.
 func migrateDir(t *testing.T, files map[string]string) {
 	t.Helper()
-	example, err := filepath.Abs("../../../examples/broken-node")
+	example, err := filepath.Abs(exampleNode)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func TestCommandsAgreeOnWhatAPathIs(t *testing.T) {
 	migrateDir(t, map[string]string{
 		"file.json": memory, "plain/memory_manager_state": memory, "loose/copy.json": memory, "empty": "",
 		"quoted":       strings.Replace(memory, `ments":3`, `ments":"3"`, 1),
-		"node.tar.gz":  contentOf(t, "../../../examples/healthy-node.tar.gz"),
+		"node.tar.gz":  contentOf(t, exampleArchive),
 		"journal.json": strings.Repeat(contentOf(t, "../testdata/released/250bc055/journal.json"), 2),
 		"kubelet.log": `E0101 10:00:00.000000 12 kubelet.go:1511] "Failed to start ContainerManager" err="start cpu manager error: ` +
 			`could not restore state from checkpoint: checkpoint is corrupted"` + "\n",

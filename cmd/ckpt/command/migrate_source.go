@@ -18,9 +18,8 @@ type migrateSource struct {
 	path  string // as the user gave it
 	isDir bool
 	node  *host.Options // set if path is the directory of a node, or a copy of its kubelet's directory
-	// root is the root directory of a whole node. The paths of its files are paths on that node, so that no link leads out of it.
-	root   string
-	reader *input.Reader // reads below root
+	// reader reads the files. For a whole node it stays below the node's root, so that no link leads out of the node.
+	reader *input.Reader
 }
 
 // findMigrateSource decides what path stands for, as ckpt fix does. It fails for an archive, and for several nodes.
@@ -31,10 +30,11 @@ func findMigrateSource(cmd *cobra.Command, path string) (s migrateSource, err er
 	} else if host.IsArchive(path) {
 		err = archiveError(cmd, path)
 	}
+	root := ""
 	if s.isWholeNode() {
-		s.root = s.node.Root
+		root = s.node.Root
 	}
-	s.reader = host.NewFileReader(s.root, pipesOf(cmd))
+	s.reader = host.NewFileReader(root, pipesOf(cmd))
 	return s, err
 }
 
@@ -65,7 +65,7 @@ func (s *migrateSource) shown(file string) string {
 	if !s.isWholeNode() {
 		return file
 	}
-	file = filepath.Join(s.root, file)
+	file = filepath.Join(s.reader.Root, file)
 	absolutePath, _ := filepath.Abs(s.path)
 	absoluteFile, _ := filepath.Abs(file)
 	if rest, err := filepath.Rel(absolutePath, absoluteFile); err == nil && filepath.IsLocal(rest) {

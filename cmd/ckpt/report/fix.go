@@ -42,8 +42,8 @@ type Fix struct {
 	Err             error // why the fix did not finish
 	// Unlogged maps the path of a file to a backup that ckpt-fix.log does not list. An undo does not restore such backups.
 	Unlogged map[string]string
-	// Impact says what may go wrong when the kubelet starts with the planned files. The text of a node's plan also lists the
-	// losses in Assessment.
+	// Impact says what may go wrong when the kubelet starts with the planned files. It need not repeat the losses in
+	// Assessment, which WritePlan adds itself.
 	Impact []string
 }
 
@@ -146,7 +146,7 @@ func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 		p.Rows(rows...)
 	}
 	var rows output.Rows
-	f.addImpact(&rows, nil /* node, whose answer has named its losses */)
+	f.addImpact(&rows, nil /* node */) // the answer above has already named the node's losses
 	p.Rows(rows...)
 	return writePage(w, p)
 }

@@ -29,7 +29,8 @@ func LogOutcome(log *logscan.Report) assess.Outcome {
 //
 // If every fault in the log is resolved or harmless, the node's outcome decides. Otherwise a good node is not enough to
 // say that all is well, and the result is the worse of the node's outcome and the log's own. That is the case if a
-// message may still show a fault, if the log has an error that ckpt does not know, or if the log is empty.
+// message may still show a fault, if the log has an error that ckpt does not know, or if the text is empty or
+// does not look like a log.
 func LogOutcomeOn(log *logscan.Report, node assess.Outcome) assess.Outcome {
 	showsNothing := !log.IsLog || log.Lines == 0 || log.NoEntries
 	mayShowFault := log.Unknown != nil || slices.ContainsFunc(log.Findings, mayBeFault)

@@ -29,7 +29,8 @@ type pending struct {
 	Held bool `json:"held,omitempty"`
 }
 
-// isWrittenUndo reports whether p, which may be nil, is from an undo that has restored all its files. One of them must be selected.
+// isWrittenUndo reports whether p, which may be nil, is from an undo that has restored all its files. At least one of
+// those files must be in only.
 func (p *pending) isWrittenUndo(dir *rewrite.Dir, only rewrite.Selection) bool {
 	if p == nil || len(p.Undo) == 0 {
 		return false

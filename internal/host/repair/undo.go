@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
@@ -65,14 +64,17 @@ func (r Request) ownerToUndo(names []string) (o owner, onNode string, only rewri
 		dir, err := resolvePath(r.Where.Root, host.ReadLayout(r.Where).Dir)
 		return owner{dir: dir, isNode: true, root: r.Where.Root}, "", nil, err
 	}
-	for _, name := range slices.Backward(names) { // o and onNode end up as those of the first file
-		o, onNode, err = ownerOf(r.Where, name)
+	for i, name := range names {
+		fileOwner, fileOnNode, err := ownerOf(r.Where, name)
 		if err != nil {
 			return o, "", nil, err
 		}
+		if i == 0 {
+			o, onNode = fileOwner, fileOnNode
+		}
 		root := r.Where.Root
-		if o.isNode {
-			root, name = o.root, onNode
+		if fileOwner.isNode {
+			root, name = fileOwner.root, fileOnNode
 		}
 		path, err := resolvePath(root, name)
 		if err != nil {
@@ -83,8 +85,9 @@ func (r Request) ownerToUndo(names []string) (o owner, onNode string, only rewri
 	return o, onNode, only, nil
 }
 
-// logDirsOf returns the directories that have a log for the named files, which belong to no node. A fix is logged beside its
-// file. A migration is logged in the kubelet's directory, which differs for the device file and for a link.
+// logDirsOf returns the directories that have a log for the named files, which belong to no node. A fix is logged beside the
+// file that it writes. A migration is logged where the state files are, which is another directory for the device file and for
+// the target of a link.
 func (r Request) logDirsOf(names []string) (dirs []string) {
 	for _, name := range names {
 		if dir, isStateFile := kubeletDirOf(r.Where.Root, name); isStateFile && hasLog(dir) {

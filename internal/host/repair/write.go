@@ -37,13 +37,21 @@ func CheckWrite(ctx context.Context, root string, files []rewrite.File) error {
 	if err != nil {
 		return err
 	}
+	checkIsStopped := job.checkNoKubeletRuns
+	if job.Service != nil {
+		checkIsStopped = job.checkServiceIsDown
+	}
+	if err := checkIsStopped(ctx); err != nil {
+		return err
+	}
 	if err := job.openDir().CheckAttributes(files); err != nil {
 		return err
 	}
 	return job.openDir().CheckAccess(files)
 }
 
-// newWriteJob returns the job that writes the files, and resolves their paths. It fails unless their kubelet is stopped.
+// newWriteJob returns the job that writes the files, and resolves their paths. It fails if their kubelet is running
+// without a service that ckpt can ask.
 func newWriteJob(ctx context.Context, root string, files []rewrite.File) (*Job, error) {
 	// The first file shows which kubelet is concerned.
 	o, _, err := ownerOf(host.Options{Root: root}, files[0].Path)
@@ -67,10 +75,7 @@ func newWriteJob(ctx context.Context, root string, files []rewrite.File) (*Job, 
 	if err := job.FindService(ctx); err != nil {
 		return nil, err
 	}
-	if job.Service != nil {
-		return job, job.checkServiceIsDown(ctx)
-	}
-	if plan.onNode {
+	if plan.onNode && job.Service == nil {
 		// There is no service to ask, so look for the kubelet's process and sockets. Any of its state files identifies it.
 		anyStateFile := filepath.Join(plan.Dir, startup.CPUManagerState)
 		waitSilently := func() {}
@@ -78,7 +83,7 @@ func newWriteJob(ctx context.Context, root string, files []rewrite.File) (*Job, 
 			return nil, err
 		}
 	}
-	return job, job.checkNoKubeletRuns(ctx)
+	return job, nil
 }
 
 // kubeletDirOf returns where this process reaches the directory of the kubelet that owns file, a path on the node at root.

@@ -186,9 +186,10 @@ func (d *Dir) planUndoOfEntry(entry Entry, only Selection) ([]File, error) {
 	var files []File
 	for _, change := range entry.Files {
 		path := filepath.Join(d.Path, change.File)
+		// A migration can write its result under the file's other name. The user may then name the source to undo it.
 		source := path
 		if name, wasRenamed := startup.OtherName[filepath.Base(path)]; wasRenamed && change.isMigration() && change.Was == "" {
-			source = filepath.Join(filepath.Dir(path), name) // the user has named this file, and the migration has created the other
+			source = filepath.Join(filepath.Dir(path), name)
 		}
 		if !only.Has(path) && !only.Has(source) {
 			continue

@@ -11,8 +11,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
-// This file writes results that are not a kubelet's state files. It does not use a filestore.Store, whose keys cannot be
-// every file name.
+// This file writes results that are not a kubelet's state files. It does not use a filestore.Store, which refuses names
+// such as "a b".
 
 // CheckOutput returns the error that [WriteOutput] would meet at path, as far as that shows without writing.
 func CheckOutput(path string) error {
@@ -72,8 +72,8 @@ func backUpOutput(path string, data []byte) (string, error) {
 	return backup, nil
 }
 
-// writeDurably atomically puts data at path, with the mode, owner and attributes of original if that exists. The file can
-// be written in spite of an error, if only the sync of its directory has failed.
+// writeDurably atomically puts data at path, with the mode, owner and attributes of original if that exists. If only the
+// sync of the directory fails, it returns true together with the error.
 func writeDurably(path string, data []byte, original string) (written bool, err error) {
 	draft := filepath.Join(filepath.Dir(path), ".ckpt-"+rand.Text())
 	defer os.Remove(draft)

@@ -65,15 +65,16 @@ func (an answerer) reportFailedService(a *Answer, readLog string) {
 	a.Causes, a.Next = nil, readLog // the only cause would repeat the first line
 }
 
-// reportPendingReload amends the answer a for a kubelet that fails with a unit that systemd has not loaded again. An answer with
-// problems has the reload among its steps already. Any other becomes unknown, because ckpt does not see the loaded unit.
+// reportPendingReload amends the answer a if the kubelet has failed, and systemd still has an older version of its unit.
+// An answer with problems already has the reload among its steps. Any other answer becomes unknown, because ckpt cannot read
+// the version that systemd has.
 func (an answerer) reportPendingReload(a *Answer, unit, readLog string) {
 	why := an.Node.Service + " has failed, and has changed since systemd loaded it"
 	if a.hasProblems() {
 		a.Notes = append(a.Notes, why)
 		return
 	}
-	a.Outcome = Unknown // which leaves out the note that everything is in order
+	a.Outcome = Unknown // so that withdrawAllClear does not say that everything is in order
 	// A unit that has reached its start limit, or has no Restart=, does not start by itself.
 	an.withdrawAllClear(a, why, an.where(inNodeShell)+reloadCommand+" && sudo systemctl start "+unit)
 	a.FirstLine, a.Causes = fixedFirstLine(" is not running: "+why+"."), nil

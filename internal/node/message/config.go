@@ -231,7 +231,7 @@ var wrongFieldEntries = []Entry{{
 	Rank:  Wrapper,
 }}
 
-const reloadUnit = "; after you edit the unit or a drop-in of it, run sudo systemctl daemon-reload"
+const reloadUnit = ". After you edit the unit or one of its drop-ins, run sudo systemctl daemon-reload"
 
 var wrongFlag = Topic{Title: "A flag is wrong", Effect: Stops, Codes: codes(finding.ConfigRefused), Entries: []Entry{{
 	ID:    "unknown-flag",

@@ -20,9 +20,12 @@ func (b *builder) adviseFindingStateFiles() {
 	b.answer.NextIsGeneral = true
 }
 
+// LogInsteadOfFile completes the sentence "FILE is …" for a log.
+const LogInsteadOfFile = "a log or a list of events, not a state file"
+
 // describeLog answers for a log that was given in place of a state file, and suggests ckpt explain for it.
 func (b *builder) describeLog() {
-	b.say("is a log or a list of events, not a state file")
+	b.say("is " + LogInsteadOfFile)
 	b.answer.Next = "ckpt explain" + b.RootFlag + " " + termtext.ShellPath(b.Name)
 }
 
