@@ -108,7 +108,7 @@ func AskService(ctx context.Context, root, unit string) *host.ServiceStatus {
 		return nil
 	}
 	return &host.ServiceStatus{Failed: state.Phase.hasFailed(), Stopped: state.Phase == Stopped, Since: state.Since,
-		NeedsReload: state.NeedsReload}
+		NeedsReload: state.AsksForReload && !onlyOthersNeedReload(ctx, unit)}
 }
 
 // bootedWithSystemd reports whether this machine's process 1 is systemd.

@@ -55,8 +55,8 @@ type State struct {
 	Invocation string        // differs from one start to the next
 	Detail     string        // the phase in the service manager's words
 	Since      time.Duration // the time from the boot to the start of the phase; zero if unknown
-	// NeedsReload is set if the files of the service have changed since the service manager loaded them.
-	NeedsReload bool
+	// AsksForReload is set if the service manager says that it needs a reload. The cause may be another service.
+	AsksForReload bool
 }
 
 // Constraints are what stands in the way of stopping or starting a service, and which other services a stop affects.

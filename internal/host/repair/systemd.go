@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
@@ -44,13 +45,12 @@ func (s *systemd) State(ctx context.Context) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	since, _ := time.ParseDuration(properties["StateChangeTimestampMonotonic"] + "us") // zero if systemd does not report it
 	return State{
-		Phase:       s.phaseOf(ctx, properties),
-		Invocation:  properties["InvocationID"],
-		Detail:      properties["ActiveState"] + " (" + properties["SubState"] + ")",
-		Since:       since,
-		NeedsReload: properties["NeedDaemonReload"] == "yes",
+		Phase:         s.phaseOf(ctx, properties),
+		Invocation:    properties["InvocationID"],
+		Detail:        properties["ActiveState"] + " (" + properties["SubState"] + ")",
+		Since:         microseconds(properties["StateChangeTimestampMonotonic"]),
+		AsksForReload: properties["NeedDaemonReload"] == "yes",
 	}, nil
 }
 
@@ -108,7 +108,7 @@ func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
 	if err != nil {
 		return c, err
 	}
-	c.NoStart = startObstacle(s.unit, properties)
+	c.NoStart = startObstacle(ctx, s.unit, properties)
 	upholders, err := activeUnits(ctx, splitUnits(properties["UpheldBy"]))
 	if err != nil {
 		return c, err
@@ -124,7 +124,7 @@ func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
 }
 
 // startObstacle returns what keeps ckpt from starting a unit that has these properties in systemctl show, or nil if nothing does.
-func startObstacle(unit string, properties map[string]string) *Obstacle {
+func startObstacle(ctx context.Context, unit string, properties map[string]string) *Obstacle {
 	loadState := properties["LoadState"]
 	switch {
 	case loadState == "masked" && properties["UnitFileState"] == "masked-runtime":
@@ -135,10 +135,32 @@ func startObstacle(unit string, properties map[string]string) *Obstacle {
 		return &Obstacle{Reason: "systemd cannot load " + unit + " (" + loadState + ")", Remedy: Systemctl("status", unit)}
 	case properties["RefuseManualStart"] == "yes":
 		return &Obstacle{Reason: unit + " has RefuseManualStart=yes", Remedy: Systemctl("edit", unit)}
-	case properties["NeedDaemonReload"] == "yes": // the plan is for the unit on disk, and systemd would start the old one
+	case properties["NeedDaemonReload"] == "yes" && !onlyOthersNeedReload(ctx, unit):
+		// The plan is for the unit on disk, and systemd would start the old one.
 		return &Obstacle{Reason: unit + " has changed since systemd loaded it", Remedy: Systemctl("daemon-reload")}
 	}
 	return nil
+}
+
+// onlyOthersNeedReload reports whether a unit is unchanged although it has NeedDaemonReload=yes. From systemd 255, all units
+// have that value once any unit is enabled, disabled or masked without a reload, as snapd does. In doubt, it returns false.
+func onlyOthersNeedReload(ctx context.Context, unit string) bool {
+	// init.scope has no unit file that could change.
+	if scope, _ := unitProperties(ctx, "init.scope", "NeedDaemonReload"); scope["NeedDaemonReload"] != "yes" {
+		return false
+	}
+	loaded, err := unitProperties(ctx, unit, "Names,SourcePath,FragmentPath,DropInPaths")
+	hasOtherSources := len(splitUnits(loaded["Names"])) > 1 || loaded["SourcePath"] != "" // an alias, or a generator's input
+	if err != nil || hasOtherSources {
+		return false
+	}
+	manager, err := unitProperties(ctx, "", "UnitsLoadStartTimestampMonotonic,UnitsLoadTimestampMonotonic")
+	if err != nil {
+		return false
+	}
+	atBoot, atReload := microseconds(manager["UnitsLoadStartTimestampMonotonic"]), microseconds(manager["UnitsLoadTimestampMonotonic"])
+	files := append([]string{loaded["FragmentPath"]}, splitUnits(loaded["DropInPaths"])...)
+	return host.LoadedUnit{Name: unit, Files: files, Since: max(atBoot, atReload)}.MatchesDisk(strings.TrimSuffix(OwnRoot, "/"))
 }
 
 // activeDependents returns the active units to which systemd propagates a stop of unit, directly or through other units.
@@ -247,10 +269,20 @@ func splitUnits(list string) []string {
 	return strings.Fields(strings.NewReplacer(`"`, "", `\\`, `\`).Replace(list))
 }
 
+// microseconds parses a monotonic timestamp of systemctl show. The result is zero if systemd does not report the timestamp.
+func microseconds(value string) time.Duration {
+	d, _ := time.ParseDuration(value + "us")
+	return d
+}
+
 // unitProperties asks systemctl for a comma-separated list of a unit's properties, and returns their values by name.
-// Those that this systemd does not have are empty.
+// Those that this systemd does not have are empty. If unit is "", it asks for the properties of systemd itself.
 func unitProperties(ctx context.Context, unit, properties string) (map[string]string, error) {
-	out, err := runCommand(ctx, queryTimeout, "systemctl", "show", "--property="+properties, unit)
+	args := []string{"show", "--property=" + properties}
+	if unit != "" {
+		args = append(args, unit)
+	}
+	out, err := runCommand(ctx, queryTimeout, "systemctl", args...)
 	values := map[string]string{}
 	for line := range strings.Lines(out) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")

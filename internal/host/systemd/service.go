@@ -79,10 +79,17 @@ func (u *Units) Enabled(service string) bool {
 	return false
 }
 
+// DependencyDirs returns the directories whose links add dependencies to the service.
+func (u *Units) DependencyDirs(service string) []string {
+	return slices.Concat(u.paths[service+".wants"], u.paths[service+".requires"], u.paths[service+".upholds"])
+}
+
 // Service describes a service as its unit file, drop-ins and environment files define it.
 type Service struct {
 	Name string
 	File string // the unit file; "": there is none
+	// DropIns are the drop-in files, in the order in which they apply.
+	DropIns []string
 	// Mask is the file that masks the service; "": none. The other fields describe the
 	// service as it is without that file.
 	Mask string
@@ -250,6 +257,7 @@ func (l *loader) readDropIns(u *Units) {
 		}
 	}
 	for _, file := range sorted.All(pathByName) {
+		l.DropIns = append(l.DropIns, file)
 		text, exists := l.readFile(file)
 		l.applyFile(file, text, exists)
 	}
