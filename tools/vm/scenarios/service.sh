@@ -52,6 +52,24 @@ check 'a unit file that systemd has not loaded' '
 	echo [Service] >$UNITS/kubelet.service.d/case.conf; : >$CPU
 	exits 3 ckpt fix --yes; says daemon-reload
 	systemctl daemon-reload; fixes'
+
+# From systemd 255, every unit then reports that it needs a reload.
+enable_other() {
+	printf '[Service]\nExecStart=true\n[Install]\nWantedBy=multi-user.target\n' >$UNITS/$1.service
+	systemctl enable --no-reload $1; [[ $(unit NeedDaemonReload) = yes ]]
+}
+check 'only another unit needs a reload' '
+	enable_other first; : >$CPU; fixes
+	: >$CPU; systemctl restart kubelet; await is auto-restart
+	exits 1 ckpt verify; not says daemon-reload
+	fixes; [[ $(unit NeedDaemonReload) = yes ]]'
+check 'the kubelet and another unit need a reload' '
+	printf "[Service]\nRestartSec=9\n" >staged.conf; systemctl daemon-reload
+	enable_other second; mv staged.conf $UNITS/kubelet.service.d/case.conf; : >$CPU
+	exits 3 ckpt fix --yes; says daemon-reload
+	systemd-analyze verify --man=no kubelet.service
+	exits 3 ckpt fix --yes; says daemon-reload
+	systemctl daemon-reload; fixes'
 check 'undo to a missing file' '
 	rm $CPU; fixes
 	exits 3 ckpt fix --undo --yes; says "left stopped"; is dead; fixes'
