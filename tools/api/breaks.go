@@ -56,15 +56,11 @@ func breaks(old *types.Package, now map[string]*types.Package) []string {
 	return found
 }
 
-// intendedAdditions are the exceptions to the rule that the output layer gets no new names. Empty the list after recording
-// a release.
-var intendedAdditions = []string{"Fix.Impact: added"}
-
 // outputLayerChanges includes additions, as each would be one more name to keep.
 func outputLayerChanges(old, current *types.Package) (found []string) {
 	for _, c := range apidiff.Changes(old, current).Changes {
 		was, _, _ := strings.Cut(c.Message, " to ")
-		isAddition := strings.HasSuffix(c.Message, ": added") && !slices.Contains(intendedAdditions, c.Message)
+		isAddition := strings.HasSuffix(c.Message, ": added")
 		if isAddition || (!c.Compatible && !strings.Contains(was, "/internal/")) {
 			found = append(found, old.Path()+": "+c.Message)
 		}
