@@ -68,7 +68,7 @@ func (s *State[T]) decodeFile(f statefile.File, text []byte) (r reading[T], err 
 	if fellBack && s.options.NoFallBack {
 		return r, fmt.Errorf("%w: no checksum matches version %s", ErrDamaged, s.version.Name())
 	}
-	r.value, err = s.version.Decode(chain.Document{Version: read.Name, JSON: read.JSON})
+	r.value, err = s.decodeVersion(read.Name, read.JSON)
 	if err != nil {
 		return r, fmt.Errorf("%w: %w; the file is intact, so run the release that wrote it, or correct Options.Version", ErrIncompatible, err)
 	}
@@ -88,6 +88,15 @@ func (s *State[T]) decodeFile(f statefile.File, text []byte) (r reading[T], err 
 		r.payload = read.JSON
 	}
 	return r, err
+}
+
+// decodeVersion returns the value in the JSON of one version. The value has no nil maps.
+func (s *State[T]) decodeVersion(name string, data []byte) (T, error) {
+	value, err := s.version.Decode(chain.Document{Version: name, JSON: data})
+	if s.version.IsSealed() { // Decode has done this for other versions
+		roundtrip.Fill(&value)
+	}
+	return value, err
 }
 
 // addFellBack adds a FellBack event to r. The event lists what the damaged newest version has and r.value lacks.
@@ -148,7 +157,8 @@ func (s *State[T]) startEmpty(damage error) (r reading[T], err error) {
 
 // emptyReading returns an empty value with non-nil maps, and the event that explains why it is empty.
 func (s *State[T]) emptyReading(why Event) (reading[T], error) {
-	value, err := s.version.Decode(chain.Document{Version: s.version.Name(), JSON: []byte("null")})
+	unsealed := chain.First[T](s.version.Name()) // an empty value has no checksum to verify
+	value, err := unsealed.Decode(chain.Document{Version: unsealed.Name(), JSON: []byte("null")})
 	return reading[T]{value: value, events: []Event{why}}, err
 }
 
@@ -175,7 +185,7 @@ func (s *State[T]) encode(value *T, guards []string) (content, error) {
 	if s.options.Export != nil {
 		copies++
 	}
-	docs, backs, err := s.version.Encode(value, s.caches, copies)
+	docs, backs, err := s.encodeVersions(value, copies)
 	if err != nil {
 		return content{}, err
 	}
@@ -192,4 +202,22 @@ func (s *State[T]) encode(value *T, guards []string) (content, error) {
 	now.payload = statefile.Newest(now.file, docs)
 	s.spare.Store(&decoded[T]{now.file, backs[0], now.guards})
 	return now, nil
+}
+
+// encodeVersions returns the documents to store for a value, and copyCount copies of the value that have no nil maps.
+func (s *State[T]) encodeVersions(value *T, copyCount int) ([]chain.Document, []T, error) {
+	if !s.version.IsSealed() {
+		return s.version.Encode(value, s.caches, copyCount)
+	}
+	// A Sealed version tells nil maps from empty ones. Load returns empty ones, so store those, or the next Update would write an
+	// unchanged value again.
+	_, filled, err := roundtrip.Marshal(value)
+	if err != nil {
+		return nil, nil, fmt.Errorf("version %s: %w", s.version.Name(), err)
+	}
+	docs, copies, err := s.version.Encode(&filled, s.caches, copyCount)
+	for i := range copies {
+		roundtrip.Fill(&copies[i])
+	}
+	return docs, copies, err
 }

@@ -122,7 +122,7 @@ func OpenIn[T any](store *filestore.Store, key string, options *Options[T]) (*St
 		s.options = *options
 	}
 	s.version = chain.Version[T](s.options.Version)
-	if s.version.Links()[0].Verify != nil {
+	if newest := s.version.Links()[0]; newest.Verify != nil && !newest.Sealed {
 		return nil, s.wrapError("open", errors.New("the newest version must not be Verified, because a State has its own checksums"))
 	}
 	if s.options.Export != nil && s.options.Import == nil {
@@ -301,7 +301,7 @@ func (s *State[T]) read(file []byte) (value T, now content, err error) {
 	s.mu.Unlock()
 	same := last.known && (file == nil) == (last.file == nil) && bytes.Equal(file, last.file)
 	if same && last.payload != nil {
-		value, err = s.version.Decode(chain.Document{Version: s.version.Name(), JSON: last.payload})
+		value, err = s.decodeVersion(s.version.Name(), last.payload)
 		return value, last, err
 	}
 	var r reading[T]

@@ -1,7 +1,8 @@
 // Package checksum computes the checksums that protect a kubelet's checkpoint files.
 //
 // Most programs need only [New] and [Checksum.Verify]. They are the kubelet's functions, and
-// take any value. Add [Names] when you rename or move a type that a stored sum covers.
+// take any value. Add [Names] when you rename or move a type that a stored sum covers. Package migrate uses such
+// names to read and write several versions of a type.
 //
 // The kubelet does not sum the bytes of a file. It prints the decoded Go value as text and
 // sums that:

@@ -6,29 +6,70 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/state/chain"
 )
 
-// Verified returns v with a function that verifies its documents, usually by calling [checksum.Names.Verify]. Use it for files in
-// the kubelet's style, which contain their own checksum. A checkpoint.State does not need it.
+// Sealed returns v as a version whose type has the kubelet's kind of checksum: one field with the checksum of a pointer to the
+// whole value, computed with 0 in that field. The checksum is verified when a document is read, and set when one is written. So the
+// up and down functions only convert, and your value is never changed.
 //
-// [Version.Encode] does not set the checksum: call Names.Seal on a pointer to the value first. Likewise, a down function that
-// returns this version must seal its result.
+// names has the names that the types had in the release that wrote this version. It may be nil if no type was renamed. sum returns
+// the address of the checksum field. T may be a struct or a pointer to one; both give the same checksum. Sealed allocates a nil T, but
+// sum must allocate any other pointer that it follows.
+//
+// If the version is also [Version.Verified], a document must pass both checks, whichever method you call first. A version cannot be
+// both Sealed and [Version.Checksummed].
+//
+// # Nil and empty maps
+//
+// A nil map and an empty map have different checksums. Sealed keeps them apart, so [Version.Decode] and the up and down functions can
+// get nil maps from this version.
+//
+// The tag omitempty leaves both out of the JSON, and the old release accepts only one of the two checksums. Sealed reads both. When it
+// writes, it counts the omitted maps as empty if one of them is empty in the value, and otherwise as nil. To get the right form for
+// every value, set it in sum. That function is called on a copy of the value, before each checksum is computed:
+//
+//	func(c *V1) *checksum.Checksum {
+//		if len(c.Devices) == 0 {
+//			// The old release makes this map before it decodes, as the kubelet does. If yours does not, assign nil.
+//			c.Devices = map[string]string{}
+//		}
+//		return &c.Checksum
+//	}
+//
+// In all other respects, the checksum covers the value as encoding/json decodes it. So an omitted slice counts as nil unless sum makes
+// it. The same holds for an omitted map within an element of a map or slice, or within a type that has its own JSON methods.
+//
+// Store times in UTC, and quantities as strings. The comment of package checksum says why.
+func (v Version[T]) Sealed(names checksum.Names, sum func(*T) *checksum.Checksum) Version[T] {
+	return Version[T](v.chain().Sealed(names, sum))
+}
+
+// Verified returns v with a function that verifies its documents, usually by calling [checksum.Names.Verify]. Use it for checksums
+// that [Version.Sealed] does not fit, such as two checksums, or a checksum of a part of the value. A checkpoint.State does not need it.
+//
+// [Version.Encode] and [Version.EncodeAs] do not set the checksum: call Names.Seal on a pointer to the value first. Likewise, a down
+// function that returns this version must seal its result.
 //
 // A nil map and an empty map have different checksums. So verify is first called with the document as it was decoded. If that fails,
-// it is called again with all nil maps made empty. It may change the document. [Version.Decode] returns the form that passed, so the
-// maps of such a version can be nil.
+// it is called again with empty maps in place of nil ones. It may change the document. [Version.Decode] returns the form that passed,
+// so the maps of such a version can be nil.
 //
 // Encode accepts both forms too, so it cannot tell whether an older release will accept the file. The comment of Names.Seal says
 // which form to write, and the example of [Version.Detect] shows it.
 //
-// [checksum.Names.Verify]: https://pkg.go.dev/github.com/kubeckpt/ckpt/checksum#Names.Verify
+// If Encode rejects a value that you have sealed, the value changes when it is decoded. Look for these causes:
+//
+//   - A time.Time that is not in UTC, or a resource.Quantity. Use UTC or a string instead.
+//   - An empty map or slice with the tag omitempty. Give it the value that the old release has after decoding: empty if that release
+//     initializes the field first, and nil otherwise. Initialize the same fields in verify.
 func (v Version[T]) Verified(verify func(*T) error) Version[T] {
 	return Version[T](v.chain().Verified(verify))
 }
 
-// Detect finds the version of a file that does not name its version. It chooses the newest version that decodes and passes its
-// [Version.Verified] function. Pass the result to [Version.Decode].
+// Detect finds the version of a file that does not name its version. It chooses the newest version that decodes and whose checksum
+// matches, so each version must be [Version.Sealed] or [Version.Verified]. Pass the result to [Version.Decode].
 //
 // Detect does not choose an older version if the file has a top-level member that only a newer version knows. Such a file is a
 // damaged newer file, and reading it as the older version would give an incomplete state.
@@ -36,7 +77,7 @@ func (v Version[T]) Detect(file []byte) (Document, error) {
 	links := v.chain().Links()
 	for _, link := range links {
 		if link.Verify == nil {
-			return Document{}, fmt.Errorf("version %s cannot be detected: call Verified on it", link.Name)
+			return Document{}, fmt.Errorf("version %s cannot be detected: call Sealed or Verified on it", link.Name)
 		}
 	}
 	var members map[string]json.RawMessage
@@ -54,7 +95,11 @@ func (v Version[T]) Detect(file []byte) (Document, error) {
 		}
 		failures = append(failures, err)
 	}
-	return Document{}, errors.Join(failures...)
+	err := errors.Join(failures...)
+	if errors.Is(err, checksum.ErrCorruptCheckpoint) {
+		err = fmt.Errorf("%w\nif the file is intact, a type name may be wrong; checksum.Dump shows the names that the checksum covers", err)
+	}
+	return Document{}, err
 }
 
 // needsNewer reports whether a file has a member that link does not know, but one of the newer versions does.

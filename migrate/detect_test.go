@@ -89,3 +89,18 @@ func TestDownMustSealItsResult(t *testing.T) {
 		t.Errorf("got %v, want an error that names the down function", err)
 	}
 }
+
+func TestDetectNamesAWrongTypeNameAsACause(t *testing.T) {
+	withoutPackage := checksum.Name[StateV1]("State")
+	v1 := migrate.First[StateV1]("v1").Sealed(withoutPackage, func(s *StateV1) *checksum.Checksum { return &s.Checksum })
+	v2 := migrate.Next(v1, "v2", func(StateV1) (StateV2, error) { return StateV2{}, nil }, nil).
+		Sealed(nil, func(s *StateV2) *checksum.Checksum { return &s.Checksum })
+
+	_, err := v2.Detect([]byte(`{"Device":"gpu-0","Checksum":1421155362}`))
+	if !errors.Is(err, checksum.ErrCorruptCheckpoint) || strings.Count(err.Error(), "type name may be wrong; checksum.Dump") != 1 {
+		t.Errorf("got %v, want a corruption error that names checksum.Dump once", err)
+	}
+	if _, err := v2.Detect([]byte(`{"Checksum":"text"}`)); err == nil || strings.Contains(err.Error(), "Dump") {
+		t.Errorf("no checksum was compared: got %v, want an error without that advice", err)
+	}
+}

@@ -15,7 +15,8 @@ type DecodeError = chain.DecodeError
 // has the error of the function that was passed to [Next]. It has the methods Error and Unwrap.
 type StepError = chain.StepError
 
-// UnknownVersionError is returned by [Version.Decode] for a version that is not in the chain and does not look newer.
+// UnknownVersionError is returned by [Version.Decode] and [Version.EncodeAs] for a version that is not in the chain and does not look
+// newer.
 type UnknownVersionError struct {
 	Found string
 	Known []string // the oldest first
@@ -25,8 +26,8 @@ func (e *UnknownVersionError) Error() string {
 	return fmt.Sprintf("version %q is not known here, only %q", e.Found, reversed(e.Known))
 }
 
-// NewerVersionError is returned by [Version.Decode] for a version with a higher number than the newest of the chain, as after
-// a rollback. A checkpoint.State returns checkpoint.ErrNewer instead.
+// NewerVersionError is returned by [Version.Decode] and [Version.EncodeAs] for a version with a higher number than the newest of
+// the chain, as after a rollback. A checkpoint.State returns checkpoint.ErrNewer instead.
 type NewerVersionError struct {
 	Found, Newest string
 

@@ -25,47 +25,41 @@ type (
 	}
 )
 
-// A checkpoint goes back from V3 to V2 to V1 for a rollback. Each down function seals its result under the type's old name.
-func ExampleVersion_Encode() {
+// A file of release 1 migrates from V1 to V3, and back for a rollback. Sealed computes each checksum under the type's old name.
+func ExampleVersion_EncodeAs() {
 	oldNames := checksum.Merge(checksum.Name[StateV1]("migrate_test.State"), checksum.Name[StateV2]("migrate_test.State"))
-	must := func(err error) {
-		if err != nil {
-			log.Fatal(err)
-		}
-	}
 
 	v1 := migrate.First[StateV1]("v1").
-		Verified(func(s *StateV1) error { return oldNames.Verify(s, &s.Checksum) })
+		Sealed(oldNames, func(s *StateV1) *checksum.Checksum { return &s.Checksum })
 	v2 := migrate.Next(v1, "v2",
 		func(s StateV1) (StateV2, error) { return StateV2{Devices: []string{s.Device}}, nil },
 		func(s StateV2) (old StateV1) {
 			if len(s.Devices) > 0 {
 				old.Device = s.Devices[0] // V1 has room for only one device
 			}
-			must(oldNames.Seal(&old, &old.Checksum))
 			return old
 		}).
-		Verified(func(s *StateV2) error { return oldNames.Verify(s, &s.Checksum) })
+		Sealed(oldNames, func(s *StateV2) *checksum.Checksum { return &s.Checksum })
 	v3 := migrate.Next(v2, "v3",
 		func(s StateV2) (State, error) { return State{Devices: s.Devices}, nil },
-		func(s State) StateV2 {
-			old := StateV2{Devices: s.Devices}
-			must(oldNames.Seal(&old, &old.Checksum))
-			return old
-		}).
-		Verified(func(s *State) error { return oldNames.Verify(s, &s.Checksum) })
+		func(s State) StateV2 { return StateV2{Devices: s.Devices} }).
+		Sealed(oldNames, func(s *State) *checksum.Checksum { return &s.Checksum })
 
-	state := State{Devices: []string{"gpu-0"}, Owner: "web-0"}
-	must(oldNames.Seal(&state, &state.Checksum))
+	doc, err := v3.Detect([]byte(`{"Device":"gpu-0","Checksum":1421155362}`))
+	if err != nil {
+		log.Fatal(err)
+	}
+	state, err := v3.Decode(doc)
+	if err != nil {
+		log.Fatal(err)
+	}
+	state.Owner = "web-0"
 
-	// Encode returns a version and the one before it, so going back two versions takes two calls.
-	docs, err := v3.Encode(state)
-	must(err)
-	asV2, err := v2.Decode(docs[1])
-	must(err)
-	older, err := v2.Encode(asV2)
-	must(err)
-	for _, doc := range append(docs, older[1]) {
+	for _, version := range v3.Names() {
+		doc, err := v3.EncodeAs(version, state)
+		if err != nil {
+			log.Fatal(err)
+		}
 		fmt.Printf("%s %s\n", doc.Version, doc.JSON)
 	}
 	// Output:

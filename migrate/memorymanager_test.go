@@ -69,21 +69,47 @@ var (
 		checksum.Name[pods]("state.PodMemoryAssignments"), checksum.Name[pod]("state.PodEntry"),
 		checksum.Name[table]("state.MemoryTable"), checksum.Name[resourceName]("v1.ResourceName"))
 
-	memory1 = migrate.First[memoryV1]("v1").Verified(func(c *memoryV1) error { return kubeletNames.Verify(c, &c.Checksum) })
-	memory2 = migrate.Next(memory1, "v2", toMemoryV2, nil).Verified(func(c *memoryV2) error { return kubeletNames.Verify(c, &c.Checksum) })
-	memory3 = migrate.Next(memory2, "v3", toMemoryV3, nil).Verified(func(c *memoryV3) error { return c.DataChecksum.Verify(c.Data) })
+	memory1 = migrate.First[memoryV1]("v1").Sealed(kubeletNames, func(c *memoryV1) *checksum.Checksum {
+		makeIfNil(&c.Entries)
+		return &c.Checksum
+	})
+	memory2 = migrate.Next(memory1, "v2", upToMemoryV2, downToMemoryV1).Sealed(kubeletNames, func(c *memoryV2) *checksum.Checksum {
+		makeIfNil(&c.Entries)
+		makeIfNil(&c.PodEntries)
+		return &c.Checksum
+	})
+	memory3 = migrate.Next(memory2, "v3", upToMemoryV3, downToMemoryV2).
+		Verified(func(c *memoryV3) error { return c.DataChecksum.Verify(c.Data) })
 )
 
-func toMemoryV2(c memoryV1) (memoryV2, error) {
+// makeIfNil imitates the kubelet, which makes its maps before it decodes a file.
+func makeIfNil[M ~map[string]V, V any](m *M) {
+	if *m == nil {
+		*m = M{}
+	}
+}
+
+func upToMemoryV2(c memoryV1) (memoryV2, error) {
 	return memoryV2{PolicyName: c.PolicyName, MachineState: c.MachineState, Entries: c.Entries}, nil
 }
 
-func toMemoryV3(c memoryV2) (memoryV3, error) {
+func downToMemoryV1(c memoryV2) memoryV1 {
+	return memoryV1{PolicyName: c.PolicyName, MachineState: c.MachineState, Entries: c.Entries}
+}
+
+// V3 has two checksums, so it is sealed here.
+func upToMemoryV3(c memoryV2) (memoryV3, error) {
 	c.Checksum = 0
 	data, err := json.Marshal(c)
-	now := memoryV3{memoryV1{c.PolicyName, c.MachineState, c.Entries, 0}, string(data), checksum.OfString(string(data))}
+	now := memoryV3{downToMemoryV1(c), string(data), checksum.OfString(string(data))}
+	makeIfNil(&now.Entries)
 	err = errors.Join(err, kubeletNames.Seal(&now.memoryV1, &now.Checksum))
 	return now, err
+}
+
+func downToMemoryV2(c memoryV3) (old memoryV2) {
+	_ = json.Unmarshal([]byte(c.Data), &old) // after an error, the result differs from the kubelet's file
+	return old
 }
 
 // Each file of a real kubelet is detected, upgraded to v3, and written in every version of which
@@ -118,28 +144,20 @@ func TestMemoryManager(t *testing.T) {
 				t.Errorf("%s of %s is detected as %q, %v", name, from, doc.Version, err)
 				continue
 			}
-			for to, got := range allMemoryVersions(t, doc) {
-				if want := files[to]; bytes.Equal(got, want) {
+			state, err := memory3.Decode(doc)
+			must(t, err)
+			for _, to := range memory3.Names() {
+				got, err := memory3.EncodeAs(to, state)
+				must(t, err)
+				if want := files[to]; bytes.Equal(got.JSON, want) {
 					equal++
 				} else if want != nil {
-					t.Errorf("%s from %s to %s:\n got %s\nwant %s", name, from, to, got, want)
+					t.Errorf("%s from %s to %s:\n got %s\nwant %s", name, from, to, got.JSON, want)
 				}
 			}
 		}
 	}
-	if t.Logf("%d conversions are equal", equal); equal < 60 {
+	if t.Logf("%d conversions are equal", equal); equal < 67 {
 		t.Error("too few")
 	}
-}
-
-func allMemoryVersions(t *testing.T, doc migrate.Document) map[string][]byte {
-	read, err := memory3.Decode(doc)
-	must(t, err)
-	second := memoryV2{Entries: containers{}, PodEntries: pods{}} // as the kubelet makes it
-	must(t, json.Unmarshal([]byte(read.Data), &second))
-	must(t, kubeletNames.Seal(&second, &second.Checksum))
-	third, err := toMemoryV3(second)
-	must(t, err)
-	text := func(data []byte, err error) []byte { must(t, err); return data }
-	return map[string][]byte{"v1": text(json.Marshal(third.memoryV1)), "v2": text(json.Marshal(second)), "v3": text(json.Marshal(third))}
 }

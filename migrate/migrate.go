@@ -1,17 +1,29 @@
-// Package migrate reads and writes the versions of a document, so that the shape of a
-// Go type may change while files of older releases exist.
+// Package migrate reads and writes the versions of a document, so that the shape and the name of a Go type may change while files of
+// older releases exist.
 //
-//	v1 := migrate.First[ClaimsV1]("v1")
-//	v2 := migrate.Next(v1, "v2", up, down)
-//	claims, err := v2.Decode(migrate.Document{Version: "v1", JSON: data}) // a ClaimsV2
+// [First] and [Next] build a chain of versions. The chain is typed, so the compiler checks every conversion. Versions are named like
+// Kubernetes API versions, such as v1beta1. The chain determines their order, not the names.
 //
-// With a checkpoint.State, a program needs only [First] and [Next].
+// The kubelet's checksum covers the names of Go types. Here, releases 1 and 2 each called their type Checkpoint, in package state.
+// Release 3 has renamed these types to V1 and V2, so it supplies their old name:
 //
-// A chain of versions is typed, so the compiler checks every conversion. Versions are named like Kubernetes API versions, such as
-// v1beta1. The chain determines their order, not the names.
+//	names := checksum.Merge(checksum.Name[V1]("state.Checkpoint"), checksum.Name[V2]("state.Checkpoint"))
 //
-// For files in the kubelet's style, which have a checksum of a Go value and do not name their
-// version, see the example of [Version.Detect].
+//	v1 := migrate.First[V1]("v1").Sealed(names, func(c *V1) *checksum.Checksum { return &c.Checksum })
+//	v2 := migrate.Next(v1, "v2", upToV2, downToV1).Sealed(names, func(c *V2) *checksum.Checksum { return &c.Checksum })
+//	v3 := migrate.Next(v2, "v3", upToV3, downToV2).Sealed(names, func(c *V3) *checksum.Checksum { return &c.Checksum })
+//
+//	doc, err := v3.Detect(file)         // finds the version whose checksum matches
+//	value, err := v3.Decode(doc)        // a V3
+//	doc, err = v3.EncodeAs("v1", value) // doc.JSON has the bytes that release 1 writes
+//
+// If a type contains a checksum, mark its version with one of these methods:
+//
+//   - [Version.Sealed] for the kubelet's checksum of the whole Go value.
+//   - [Version.Verified] for other layouts, such as two checksums. You set them yourself.
+//   - [Version.Checksummed] for a checksum of the version's own JSON.
+//
+// A checkpoint.State has its own checksums, so a program that starts with a State needs only First and Next.
 package migrate
 
 import (
@@ -40,8 +52,8 @@ func First[T any](name string) Version[T] { return Version[T](chain.First[T](nam
 // up converts an old value to the new type, or returns an error if it cannot. down converts a new value to the old type, and leaves
 // out whatever does not fit. If down is nil, the older version is read but not written. Both functions may modify their argument.
 //
-// If before is [Version.Verified], down must seal its result: it sets the old type's checksum with Names.Seal. The example of
-// [Version.Encode] shows that.
+// If before is [Version.Verified], down must seal its result: it sets the old type's checksum with Names.Seal. If before is
+// [Version.Sealed], down leaves the checksum alone.
 func Next[Old, New any](before Version[Old], name string, up func(Old) (New, error), down func(New) Old) Version[New] {
 	return Version[New](chain.Next(before.chain(), name, up, down))
 }
@@ -73,7 +85,7 @@ func (v Version[T]) Names() []string {
 func IsName(s string) bool { return chain.IsName(s) }
 
 // Check returns an error if a name is malformed or used twice, or if a version is
-// [Version.Checksummed] but has no field for it.
+// [Version.Checksummed] but has no field for it, or is also Sealed or Verified.
 func (v Version[T]) Check() error {
 	names := v.Names()
 	for i, name := range names {
@@ -99,7 +111,7 @@ func (v Version[T]) Decode(d Document) (value T, err error) {
 	if at < 0 {
 		return value, unknownVersion(d.Version, v.Names())
 	}
-	if v.chain().Links()[at].Checksummed {
+	if link := v.chain().Links()[at]; link.Checksummed && !link.Sealed { // chain.Decode rejects a version that is both
 		if err := chain.VerifyOwnChecksum(d.JSON); err != nil {
 			return value, fmt.Errorf("version %s: %w", d.Version, err)
 		}
@@ -111,8 +123,9 @@ func (v Version[T]) Decode(d Document) (value T, err error) {
 // document for the previous version, for use after a rollback. If a document would not decode to the same value, Encode fails and
 // names the field.
 //
-// For a [Version.Verified] version, Encode fails if the decoded value does not pass the verification. That cannot show that it will
-// pass on another machine: a time.Time in the local time zone may not. Use UTC or a string; see the comment of package checksum.
+// For a [Version.Sealed] or [Version.Verified] version, Encode fails if the decoded value does not pass the verification. That cannot
+// show that it will pass on another machine: a time.Time in the local time zone may not. Use UTC or a string; see the comment of
+// package checksum.
 func (v Version[T]) Encode(value T) ([]Document, error) {
 	encoded, _, err := v.chain().Encode(&value, chain.Caches{}, 0)
 	docs := make([]Document, len(encoded))
@@ -120,6 +133,28 @@ func (v Version[T]) Encode(value T) ([]Document, error) {
 		docs[i] = Document(d)
 	}
 	return docs, err
+}
+
+// EncodeAs returns the document of a value in the version with the given name, which may be any version in the chain. It calls the
+// down function of each later version, and checks each step as [Version.Encode] does. It does not change the value.
+//
+// If the chain has no such version, the error is an [*UnknownVersionError] or a [*NewerVersionError]. If a down function is nil, the
+// error names the version that lacks it.
+func (v Version[T]) EncodeAs(name string, value T) (Document, error) {
+	at := slices.Index(v.Names(), name)
+	if at < 0 {
+		return Document{}, unknownVersion(name, v.Names())
+	}
+	for _, later := range v.chain().Links()[:at] {
+		if !later.HasDown {
+			return Document{}, fmt.Errorf("cannot encode version %s, because version %s has no down function", name, later.Name)
+		}
+	}
+	doc, err := v.chain().EncodeAs(name, &value)
+	if err != nil {
+		return Document{}, err
+	}
+	return Document(doc), nil
 }
 
 // Loss describes data that a document loses when it is converted to another version. kubelet.Migrate reports its losses

@@ -21,7 +21,7 @@ func TestEncodeNamesTimesAsACauseOfAMismatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	v1 := migrate.First[lease]("v1").Verified(func(l *lease) error { return names.Verify(l, &l.Checksum) })
-	if _, err := v1.Encode(value); !strings.Contains(fmt.Sprint(err), "time.Time that is not in UTC") {
-		t.Errorf("got %v, want an error that advises UTC", err)
+	if _, err := v1.Encode(value); !strings.Contains(fmt.Sprint(err), "Version.Verified on times") {
+		t.Errorf("got %v, want an error that refers to the advice on times", err)
 	}
 }

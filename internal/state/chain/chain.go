@@ -23,22 +23,28 @@ type Document struct {
 type Version[T any] struct {
 	name        string          // empty stands for "v1"
 	checksummed bool            // set by Checksummed
-	verify      *func(*T) error // set by Verified; nil if decoded values are not checked
+	verify      *func(*T) error // set by Verified
+	seal        *seal[T]        // set by Sealed
 	older       *older[T]       // nil for the first version of a chain
 }
 
 // older links a version of type T to the versions before it. Its functions convert from and to T.
 type older[T any] struct {
-	links  []Link                                      // the earlier versions, the newest first
-	decode func(Document) (T, error)                   // decodes a document of any earlier version
-	encode func(T, *roundtrip.Cache) (Document, error) // encodes in the previous version; nil if that one is not written
+	links  []Link                    // the earlier versions, the newest first
+	decode func(Document) (T, error) // decodes a document of any earlier version
+
+	// encode converts a value down to the earlier version that is named target, and encodes it. It may change the value. It is nil
+	// if there is no down function.
+	encode func(value T, target string, cache *roundtrip.Cache) (Document, error)
 }
 
 // A Link describes one version of a chain, independently of its Go type.
 type Link struct {
 	Name        string
 	Checksummed bool                    // the version's JSON has a member "checksum" that covers that JSON
-	Verify      func(data []byte) error // decodes data and calls the function given to Version.Verified; nil without one
+	Sealed      bool                    // the version's value has the kubelet's kind of checksum, which is set on encoding
+	HasDown     bool                    // the version can be converted to the one before it
+	Verify      func(data []byte) error // decodes and verifies data; nil unless the version is Sealed or Verified
 
 	// These are the functions of the same names in package roundtrip, for the version's Go type.
 	MemberNames func() []string
@@ -61,14 +67,16 @@ func Next[Old, New any](before Version[Old], name string, up func(Old) (New, err
 	previous := &older[New]{links: before.Links()}
 	previous.decode = func(doc Document) (New, error) { return decodeAndConvert(doc, before, name, up) }
 	if down != nil {
-		previous.encode = func(value New, cache *roundtrip.Cache) (Document, error) {
-			const noCopies = 0
+		previous.encode = func(value New, target string, cache *roundtrip.Cache) (Document, error) {
 			old := down(value)
-			doc, _, err := before.marshal(&old, cache, noCopies)
-			if errors.Is(err, checksum.ErrCorruptCheckpoint) {
+			doc, copies, err := before.marshal(&old, cache, before.copiesToReach(target))
+			if errors.Is(err, checksum.ErrCorruptCheckpoint) && !before.IsSealed() {
 				err = fmt.Errorf("the down function from %s to %s must seal its result: %w", name, before.Name(), err)
 			}
-			return doc, err
+			if err != nil || target == before.Name() {
+				return doc, err
+			}
+			return before.older.encode(copies[0], target, nil)
 		}
 	}
 	return Version[New]{name: name, older: previous}
@@ -116,18 +124,25 @@ func (v Version[T]) Checksummed() Version[T] {
 // Name returns the name of the newest version in the chain. A Version without a name is "v1".
 func (v Version[T]) Name() string { return cmp.Or(v.name, "v1") }
 
+func (v Version[T]) hasDown() bool { return v.older != nil && v.older.encode != nil }
+
+// isChecked reports whether decoded values must pass [Version.check].
+func (v Version[T]) isChecked() bool { return v.seal != nil || v.verify != nil }
+
 // Links returns all versions, the newest first.
 func (v Version[T]) Links() []Link {
 	newest := Link{
 		Name:        v.Name(),
 		Checksummed: v.checksummed,
+		Sealed:      v.IsSealed(),
+		HasDown:     v.hasDown(),
 		MemberNames: roundtrip.MemberNames[T],
 		HasMember:   roundtrip.HasMember[T],
 		Dropped:     roundtrip.Dropped[T],
 	}
-	if v.verify != nil {
+	if v.isChecked() {
 		newest.Verify = func(data []byte) error {
-			_, err := v.unmarshal(data) // this calls v.verify
+			_, err := v.unmarshal(data) // this calls v.check
 			return err
 		}
 	}
@@ -139,41 +154,59 @@ func (v Version[T]) Links() []Link {
 }
 
 // Decode returns the value in a document, which must be of a version in the chain. A document of an older version is converted to
-// T. Nil maps in the result become empty ones. They stay nil if v has a verify function, because a checksum can depend on them.
+// T. Nil maps in the result become empty ones. They stay nil if v is Sealed or Verified, because a checksum can depend on them.
 func (v Version[T]) Decode(d Document) (value T, err error) {
 	if d.Version == v.Name() {
 		value, err = v.unmarshal(d.JSON)
 	} else {
 		value, err = v.older.decode(d)
 	}
-	if v.verify == nil {
+	if !v.isChecked() {
 		roundtrip.Fill(&value)
 	}
 	return value, err
 }
 
-// unmarshal decodes JSON of the version v itself, without any conversion. If v has a verify function, the value must pass it.
+// unmarshal decodes JSON of the version v itself, without any conversion. If v is Sealed or Verified, the value must pass that check.
 // Maps that the JSON omits are nil in the result, unless the value passes only with empty maps.
 func (v Version[T]) unmarshal(data []byte) (value T, err error) {
 	if err = json.Unmarshal(data, &value); err != nil {
 		return value, &DecodeError{v.Name(), err}
 	}
-	if v.verify == nil {
+	if !v.isChecked() {
 		return value, nil
 	}
-	verify := *v.verify
-	if err = verify(&value); err == nil {
+	if err = v.check(&value); err == nil {
 		return value, nil
 	}
-	// The JSON does not say whether an omitted map was nil or empty, but the checksum depends on that. Try empty maps too.
-	var withEmptyMaps T
-	if json.Unmarshal(data, &withEmptyMaps) == nil {
-		roundtrip.Fill(&withEmptyMaps)
-		if verify(&withEmptyMaps) == nil {
-			return withEmptyMaps, nil
-		}
+	// The JSON does not say whether an omitted map was nil or empty, but the checksum depends on that. Try empty maps too: first
+	// everywhere, and then only where a program can make them before it decodes.
+	var allEmpty, outerEmpty T
+	if json.Unmarshal(data, &allEmpty) != nil || json.Unmarshal(data, &outerEmpty) != nil {
+		return value, v.wrapError(err)
+	}
+	roundtrip.Fill(&allEmpty)
+	roundtrip.MakeOmittedMaps(&outerEmpty)
+	if v.check(&allEmpty) == nil {
+		return allEmpty, nil
+	}
+	if v.check(&outerEmpty) == nil {
+		return outerEmpty, nil
 	}
 	return value, v.wrapError(err)
+}
+
+// check verifies a decoded value against its checksum if v is Sealed, and then with the function that was given to Verified.
+func (v Version[T]) check(value *T) error {
+	if v.seal != nil {
+		if err := v.applySeal(value, checksum.Names.Verify); err != nil {
+			return err
+		}
+	}
+	if v.verify == nil {
+		return nil
+	}
+	return (*v.verify)(value)
 }
 
 // Caches speed up the next Encode of a similar value.
@@ -185,11 +218,10 @@ func NewCaches() Caches { return Caches{&roundtrip.Cache{}, &roundtrip.Cache{}} 
 // Encode returns the JSON documents of a value: one in the newest version, and then one in the previous version if there is a
 // conversion down to it. The documents are valid until the caches are used again.
 //
-// It also returns copyCount independent copies of the value, as decoded from the newest document. The copies always have empty maps
-// in place of nil ones. In this they can differ from the result of Decode, which keeps nil maps if the version is Verified.
+// It also returns copyCount independent copies of the value, as decoded from the newest document. The copies have empty maps in
+// place of nil ones, unless the version is Sealed.
 func (v Version[T]) Encode(value *T, caches Caches, copyCount int) (docs []Document, decoded []T, err error) {
-	writesPrevious := v.older != nil && v.older.encode != nil
-	if !writesPrevious {
+	if !v.hasDown() {
 		newest, decoded, err := v.marshal(value, caches.newest, copyCount)
 		return []Document{newest}, decoded, err
 	}
@@ -199,13 +231,35 @@ func (v Version[T]) Encode(value *T, caches Caches, copyCount int) (docs []Docum
 		return []Document{newest}, nil, err
 	}
 	forCaller, extra := decoded[:copyCount], decoded[copyCount]
-	previous, err := v.older.encode(extra, caches.older)
+	previous, err := v.older.encode(extra, v.older.links[0].Name, caches.older)
 	return []Document{newest, previous}, slices.Clone(forCaller), err
+}
+
+// EncodeAs returns the JSON document of a value in the version that is named target. That version must be in the chain, and each
+// later version must have a down function.
+func (v Version[T]) EncodeAs(target string, value *T) (Document, error) {
+	doc, copies, err := v.marshal(value, nil, v.copiesToReach(target))
+	if err != nil || target == v.Name() {
+		return doc, err
+	}
+	return v.older.encode(copies[0], target, nil)
+}
+
+// copiesToReach returns how many copies of a value of version v are needed to encode it as target. A down function may change its
+// argument, so it gets a copy.
+func (v Version[T]) copiesToReach(target string) int {
+	if target == v.Name() {
+		return 0
+	}
+	return 1
 }
 
 // marshal encodes value as version v, without converting it to an older version. It fails if encoding would lose a part of the value.
 // It also returns copyCount copies of the value, as decoded from the document, which callers can keep or change independently.
 func (v Version[T]) marshal(value *T, cache *roundtrip.Cache, copyCount int) (doc Document, decoded []T, err error) {
+	if v.seal != nil {
+		return v.marshalSealed(value, copyCount)
+	}
 	if v.verify != nil {
 		return v.marshalVerified(value, copyCount)
 	}
@@ -217,11 +271,25 @@ func (v Version[T]) marshal(value *T, cache *roundtrip.Cache, copyCount int) (do
 	return doc, decoded, v.wrapError(err)
 }
 
-// marshalVerified returns the JSON document of a value whose version has a verify function, and copyCount decoded copies of the
-// value. It fails unless the decoded value passes that function, which shows that encoding has lost nothing.
+// marshalVerified returns the JSON document of a value that the caller has sealed, and copyCount decoded copies of the value. The
+// copies get empty maps, like those of a version without a checksum.
+func (v Version[T]) marshalVerified(value *T, copyCount int) (doc Document, decoded []T, err error) {
+	doc, decoded, err = v.marshalAndReadBack(value, copyCount)
+	if errors.Is(err, checksum.ErrCorruptCheckpoint) {
+		err = fmt.Errorf("%w; set the checksum first, with Names.Seal(&value, &value.Checksum); "+
+			"if you did, see the documentation of migrate.Version.Verified on times and empty maps", err)
+	}
+	for i := range decoded {
+		roundtrip.Fill(&decoded[i])
+	}
+	return doc, decoded, err
+}
+
+// marshalAndReadBack returns the JSON document of a value that contains its checksum, and copyCount decoded copies of the value. It
+// fails unless the decoded value passes [Version.check], which shows that encoding has lost nothing.
 //
 // It encodes with package json directly. Package roundtrip would write nil maps as empty ones, which changes the value's checksum.
-func (v Version[T]) marshalVerified(value *T, copyCount int) (doc Document, decoded []T, err error) {
+func (v Version[T]) marshalAndReadBack(value *T, copyCount int) (doc Document, decoded []T, err error) {
 	doc.Version = v.Name()
 	doc.JSON, err = json.Marshal(value)
 	if err != nil {
@@ -229,21 +297,12 @@ func (v Version[T]) marshalVerified(value *T, copyCount int) (doc Document, deco
 	}
 	decoded = make([]T, max(copyCount, 1)) // decode at least once, because that verifies the checksum
 	for i := range decoded {
-		decoded[i], err = v.Decode(doc)
-		// Decode leaves the nil maps of such a version nil. The copies get empty maps, like those of any other version.
-		roundtrip.Fill(&decoded[i])
+		decoded[i], err = v.unmarshal(doc.JSON)
 		if err != nil {
-			break
+			return doc, nil, err
 		}
 	}
-	if errors.Is(err, checksum.ErrCorruptCheckpoint) {
-		err = fmt.Errorf("%w; before you encode a value, set its checksum with Names.Seal(&value, &value.Checksum); "+
-			"if you did, look for a time.Time that is not in UTC or a resource.Quantity, which can change in decoding, "+
-			"and use UTC or a string instead; also give each empty map or slice with the tag omitempty the value that the old program has after decoding: "+
-			"empty if that program initializes the field first, and nil otherwise; "+
-			"initialize the same fields in the function that you pass to Verified", err)
-	}
-	return doc, decoded[:copyCount], err
+	return doc, decoded[:copyCount], nil
 }
 
 func (v Version[T]) wrapError(err error) error {

@@ -18,10 +18,13 @@ const checksumMember = "checksum"
 var errNoChecksumField = errors.New(`a Checksummed version needs a field of type checksum.Checksum, tagged json:"checksum"`)
 
 // CheckChecksumField returns an error if the version is marked as Checksummed, but its Go type has no field that can hold the
-// checksum. It also rejects a version that is both Checksummed and Verified.
+// checksum. It also rejects a version that is Checksummed and also Sealed or Verified.
 func (l Link) CheckChecksumField() error {
 	if !l.Checksummed {
 		return nil
+	}
+	if l.Sealed {
+		return fmt.Errorf("version %s: %w", l.Name, errSealedAndChecksummed)
 	}
 	if l.Verify != nil {
 		return fmt.Errorf("version %s cannot be both Verified and Checksummed", l.Name)
