@@ -13,7 +13,9 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint"
 	"github.com/kubeckpt/ckpt/filestore"
+	"github.com/kubeckpt/ckpt/internal/state/chain"
 	"github.com/kubeckpt/ckpt/internal/state/statefile"
+	"github.com/kubeckpt/ckpt/migrate"
 )
 
 // Files checks that the files of earlier releases can still be read. It keeps one file for each version in dir, such as
@@ -59,11 +61,23 @@ func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) er
 		return err
 	}
 	if !sameVersions(was, now) {
-		err = fmt.Errorf("%s is in use, but the sample is now encoded as %s; "+
-			"if you only added fields, remove the file, and otherwise add a new version", newest, now)
+		err = fmt.Errorf("%s is in use, but the sample is now encoded as %s; %s", newest, now, adviceOnChangedType(options.Version))
 	}
 	_, loadErr := Values(dir, options)
 	return errors.Join(err, loadErr)
+}
+
+// adviceOnChangedType says what to do after the type of a version in use has changed. A new field changes a checksum that an old
+// program computes from its own type, so that program would reject the file after a rollback.
+func adviceOnChangedType[T any](version migrate.Version[T]) string {
+	for _, link := range chain.Version[T](version).Links() {
+		if link.Checksummed || link.Verify != nil {
+			return fmt.Sprintf("keep the old types and add a new version, even for a new field, "+
+				"because version %s has its own checksum, and the old program would reject the file after a rollback", link.Name)
+		}
+	}
+	return "add a new version; if you only added fields, you can remove the file instead, " +
+		"unless you may roll back to a release that uses the kubelet's checkpoint manager"
 }
 
 // Values returns the value that each JSON file in dir loads as, by the name of the file, such as "v1.json". Call it after [Files], and

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint"
 	"github.com/kubeckpt/ckpt/checkpoint/checkpointtest"
+	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/migrate"
 )
 
@@ -100,5 +101,52 @@ func TestValuesShowAConversionThatLosesClaims(t *testing.T) {
 	type renamed struct{ Prepared map[string]string }
 	if _, err := checkpointtest.Values(dir, checkpoint.Options[renamed]{}); err == nil || !strings.Contains(err.Error(), "v1.Claims") {
 		t.Errorf("after a field was renamed: got %v, want an error that names the member", err)
+	}
+}
+
+type withChecksum[D any] struct {
+	Device   D
+	Checksum checksum.Checksum `json:"checksum"`
+}
+
+// filesOfDevice calls Files with two versions that share the type D. The version named marked is of the given kind.
+func filesOfDevice[D any](dir, marked, kind string) error {
+	type value = withChecksum[D]
+	mark := func(v migrate.Version[value]) migrate.Version[value] {
+		switch {
+		case v.Name() != marked:
+			return v
+		case kind == "Sealed":
+			return v.Sealed(nil, func(c *value) *checksum.Checksum { return &c.Checksum })
+		}
+		return v.Checksummed()
+	}
+	v1 := mark(migrate.First[value]("v1"))
+	v2 := mark(migrate.Next(v1, "v2", func(c value) (value, error) { return c, nil }, func(c value) value { return c }))
+	return checkpointtest.Files(dir, checkpoint.Options[value]{Version: v2}, func(*value) {})
+}
+
+// The old program computes its checksum without the new field, so it would reject the file after a rollback.
+func TestFilesAdvisesANewVersionIfAChecksumCoversANewField(t *testing.T) {
+	type device struct{ Name string }
+	type grownDevice struct {
+		Name    string
+		ShareID *string
+	}
+	for _, c := range []struct{ marked, kind, want string }{
+		{"v2", "Checksummed", "add a new version, even for a new field"},
+		{"v1", "Checksummed", "add a new version, even for a new field"},
+		{"v2", "Sealed", "add a new version, even for a new field"},
+		{"v1", "Sealed", "add a new version, even for a new field"},
+		{"", "", "remove the file instead, unless you may roll back"},
+	} {
+		dir := t.TempDir()
+		if err := filesOfDevice[device](dir, c.marked, c.kind); err != nil {
+			t.Fatal(err)
+		}
+		got := fmt.Sprint(filesOfDevice[grownDevice](dir, c.marked, c.kind))
+		if !strings.Contains(got, c.want) || (c.marked != "" && strings.Contains(got, "remove")) {
+			t.Errorf("%s %s: got %s, want only the advice %q", c.kind, c.marked, got, c.want)
+		}
 	}
 }
