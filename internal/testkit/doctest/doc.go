@@ -11,9 +11,10 @@
 //	         that leave the checkout alone are run; the tests list them. The output
 //	         of a command with sudo is looked up in the goldens of cmd/ckpt/command.
 //	         Each block gets a directory of its own in place of /tmp/node.
-//	go       a whole file is compiled; package main is run too if its last lines
-//	         are an "// Output:" comment, which must be what it prints. Anything
-//	         else is compiled as the body of a function, with the imports it needs.
+//	go       a whole file is compiled. A fragment gets the imports it needs, and is
+//	         compiled as the body of a function, unless it declares functions itself.
+//	         A block is run too if its last lines are an "// Output:" comment, which
+//	         must be what it prints.
 //	json     must parse.
 //	sh       in docs/install.md, is run by the test of tools/release.
 //

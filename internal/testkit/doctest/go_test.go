@@ -15,7 +15,7 @@ import (
 
 // packages that a fragment may use without importing them.
 var packages = []string{
-	"context", "encoding/json", "errors", "fmt", "io", "log", "os", "time",
+	"context", "encoding/json", "errors", "fmt", "io", "log", "os", "strings", "time",
 	module + "/checksum", module + "/filestore", module + "/migrate",
 	module + "/checkpoint", module + "/checkpoint/kubelet",
 	"github.com/spf13/afero",
@@ -23,8 +23,8 @@ var packages = []string{
 
 const module = "github.com/kubeckpt/ckpt"
 
-// program returns the block as a Go file. A fragment becomes a function whose
-// errors go to the caller, so that "return err" compiles.
+// program returns the block as a Go file. A fragment that declares a function stays at the top level. Any other becomes a function
+// whose errors go to the caller, so that "return err" compiles.
 func program(b block) string {
 	text := b.text()
 	if regexp.MustCompile(`(?m)^package `).MatchString(text) {
@@ -36,6 +36,10 @@ func program(b block) string {
 		if regexp.MustCompile(`\b` + filepath.Base(path) + `\.`).MatchString(text) {
 			fmt.Fprintf(&out, "\t%q\n", path)
 		}
+	}
+	if regexp.MustCompile(`(?m)^func `).MatchString(text) {
+		fmt.Fprintf(&out, ")\n\n%s\nfunc main() {}\n", text)
+		return out.String()
 	}
 	fmt.Fprintf(&out, ")\n\nfunc fragment() error {\n%s\nreturn nil\n}\n\nfunc main() { _ = fragment() }\n", text)
 	return out.String()

@@ -18,7 +18,7 @@ import (
 
 var goGetLine = regexp.MustCompile("`(go get [^`]+)`")
 
-// In a new module, the README's "go get" line is all that its Go example needs. The checkout stands
+// In a new module, the README's "go get" line is all that its Go examples need. The checkout stands
 // in for a published release, and its dependencies come from the module cache.
 func TestReadmeGoGet(t *testing.T) {
 	effort.Long(t)
@@ -31,16 +31,19 @@ func TestReadmeGoGet(t *testing.T) {
 	if line == nil {
 		t.Fatal("README.md has no go get line")
 	}
-	all := blocks(t)
-	example := slices.IndexFunc(all, func(b block) bool { return b.file == "README.md" && b.lang == "go" })
-	if example < 0 {
+	examples := slices.DeleteFunc(blocks(t), func(b block) bool { return b.file != "README.md" || b.lang != "go" })
+	if len(examples) == 0 {
 		t.Fatal("README.md has no Go example")
 	}
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "main.go"), []byte(program(all[example])), 0o600))
+	for _, example := range examples {
+		pkg := filepath.Join(dir, path.Base(example.pkg()))
+		must(t, os.Mkdir(pkg, 0o700))
+		must(t, os.WriteFile(filepath.Join(pkg, "main.go"), []byte(program(example)), 0o600))
+	}
 
 	env := proxyEnv(t)
-	for _, command := range []string{"go mod init example.com/driver", string(line[1]), "go build"} {
+	for _, command := range []string{"go mod init example.com/driver", string(line[1]), "go build ./..."} {
 		cmd := exec.Command("go", strings.Fields(command)[1:]...)
 		cmd.Dir, cmd.Env = dir, env
 		if out, err := cmd.CombinedOutput(); err != nil {
