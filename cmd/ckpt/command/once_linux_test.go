@@ -50,7 +50,7 @@ func TestOnlyFilesWithTheSameFaultShareARow(t *testing.T) {
 		n.Files[fakenode.CPUFile], n.Files[claimFile] = []byte{}, []byte{}
 		clear(n.Files[fakenode.MemoryFile][64:])
 	})
-	says(t, "verify --root host", exitBad, "3 state files are damaged", "dra_manager_state and cpu_manager_state are empty\n",
+	says(t, "verify --root host", exitBad, "more than one state file is damaged", "dra_manager_state and cpu_manager_state are empty\n",
 		"memory_manager_state contains NUL bytes: a power cut")
 }
 

@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -234,9 +233,11 @@ func joinHeadlines(problems []Problem) string {
 
 // summaryOf returns one clause that sums up several problems for the first line, such as "the machine has changed".
 // Either all of the problems stop the kubelet, or none does.
+//
+// The clause has no count, because a problem may take several rows or share one, and other causes may follow.
 func summaryOf(reasons []Problem) string {
 	if !reasons[0].Stops {
-		return "pods are at risk for " + words.Count(len(reasons), "reason", "reasons")
+		return "pods are at risk for more than one reason"
 	}
 	hasOtherCause := slices.ContainsFunc(reasons, func(p Problem) bool { return p.machineIsUnchanged })
 	switch {
@@ -245,7 +246,7 @@ func summaryOf(reasons []Problem) string {
 	case areAll(reasons, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory):
 		return "its state files were written for other settings"
 	case areAllDamagedFiles(reasons):
-		return fmt.Sprintf("%d state files are damaged", len(reasons))
+		return "more than one state file is damaged"
 	}
 	var subjects []string
 	for _, p := range reasons {

@@ -86,15 +86,16 @@ func possibleRejection(n *node.Snapshot, uids []string, r *admission.Rejection) 
 	if r.Container != "" {
 		reason += " for container " + r.Container
 	}
-	if len(uids) == 1 {
-		return fmt.Sprintf("%s may be rejected (%s): %s", podName(n, uids[0]), reason, r.Detail)
+	names := distinctPodNames(n, holdersOf(uids))
+	if len(names) == 1 {
+		return fmt.Sprintf("%s may be rejected (%s): %s", names[0], reason, r.Detail)
 	}
-	return fmt.Sprintf("%d pods may be rejected (%s): %s. The pods at risk are %s", len(uids), reason, r.Detail, shortPodList(n, uids))
+	return fmt.Sprintf("%d pods may be rejected (%s): %s. The pods at risk are %s", len(names), reason, r.Detail, shortPodList(n, uids))
 }
 
 // shortPodList names up to maxNamedPods of the pods with these UIDs and counts the rest, as in "a, b, c and 2 more".
 func shortPodList(n *node.Snapshot, uids []string) string {
-	names := slices.Compact(podNames(n, holdersOf(uids)))
+	names := distinctPodNames(n, holdersOf(uids))
 	if more := len(names) - maxNamedPods; more > 0 {
 		names = append(names[:maxNamedPods], fmt.Sprint(more, " more"))
 	}

@@ -46,10 +46,11 @@ const maxNamedPods = 3
 
 // podsPhrase names the pods, or only counts them if there are more than maxNamedPods.
 func podsPhrase(n *node.Snapshot, held []startup.Holder) string {
-	if len(held) > maxNamedPods {
-		return words.Count(len(held), "pod", "pods")
+	names := distinctPodNames(n, held)
+	if len(names) > maxNamedPods {
+		return words.Count(len(names), "pod", "pods")
 	}
-	return namedPods(n, held)
+	return words.And(names...)
 }
 
 func podName(n *node.Snapshot, uid string) string { return cmp.Or(n.PodName(uid), uid) }
@@ -59,7 +60,12 @@ func nodeArgument(n *node.Snapshot) string { return termtext.ShellWord(cmp.Or(n.
 
 // namedPods names all the pods, as in "a, b and c".
 func namedPods(n *node.Snapshot, held []startup.Holder) string {
-	return words.And(slices.Compact(podNames(n, held))...) // a static pod has its name under several UIDs
+	return words.And(distinctPodNames(n, held)...)
+}
+
+// distinctPodNames returns the sorted names of the pods, each once. A static pod has its name under several UIDs.
+func distinctPodNames(n *node.Snapshot, held []startup.Holder) []string {
+	return slices.Compact(podNames(n, held))
 }
 
 // podNames returns the sorted names of the pods. A pod whose name is not known appears with its UID.
@@ -76,7 +82,7 @@ func podsHave(n *node.Snapshot, held []startup.Holder, what string) string {
 	if len(held) == 0 {
 		return ""
 	}
-	return podsPhrase(n, held) + words.Plural(len(held), " has ", " have ") + what
+	return podsPhrase(n, held) + words.Plural(len(distinctPodNames(n, held)), " has ", " have ") + what
 }
 
 // withPodNames replaces the UIDs of known pods in a text with their names. A UID that follows a double quote stays,
