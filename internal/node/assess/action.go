@@ -77,6 +77,8 @@ type Action struct {
 	isManualEdit bool
 	// includesStop is set if the instruction begins with a stop of the kubelet.
 	includesStop bool
+	// risksEarlyStart is set if the action is one of several between which a kubelet that cannot be stopped may start, and harm pods.
+	risksEarlyStart bool
 	// when is the phase of an action whose kind does not decide it.
 	when phase
 	// lead and key are the two parts of Text in an action that removes a key. Actions with the same lead share one

@@ -146,7 +146,8 @@ func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) 
 	case repair == nil || !repair.isVerifiable() || len(repair.lossyChanges()) > 0:
 		return nil, false
 	}
-	needs = slices.DeleteFunc(repair.actions(), Action.isFix) // ckpt fix is added again below
+	needs, needsStop := repair.againstEarlyStart(repair.actions())
+	needs = slices.DeleteFunc(needs, Action.isFix) // ckpt fix is added again below
 	for i, a := range needs {
 		if !x.node.edit.editsAskedField(a) {
 			continue
@@ -164,7 +165,7 @@ func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) 
 		fix.effect = func(n *node.Snapshot) { maps.Copy(n.Files, repair.written.Input.Files) }
 		needs = append(needs, fix)
 	}
-	if repair.needsStopFirst(repair.actions()) {
+	if needsStop {
 		stop := x.node.command.stopUnit()
 		stop.undo = nil // the start is among these steps
 		needs = slices.Insert(needs, 0, stop)

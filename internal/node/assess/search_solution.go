@@ -57,6 +57,9 @@ func (x *search) solve() solution {
 	out.addProblems(best, fixActions, closingActions)
 	out.addDetailsOfSteps(best)
 	out.actions = withoutRepeats(out.actions)
+	if x.node.Node.Distribution == "Talos" {
+		out.addNotesForTalos()
+	}
 	out.addCostsOfActions()
 	out.addChecks(best)
 	out.costs = append(out.costs, best.costsOnReturn...)
@@ -163,7 +166,8 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 		cmd := unchangedNode.command
 		out.actions = append(out.actions, cmd.check(cmd.releaseFlag()).step().withPodList())
 	}
-	if t.needsStopFirst(unchangedNode.command.withOtherSettings(out.actions)) {
+	var needsStop bool
+	if out.actions, needsStop = t.againstEarlyStart(out.actions); needsStop {
 		out.stop = []Action{unchangedNode.command.stopUnit()}
 		out.actions = slices.Concat(out.stop, out.actions)
 	}

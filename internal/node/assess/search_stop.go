@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"math"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -11,12 +12,48 @@ import (
 // systemd restarts a failing kubelet by itself, so the kubelet may start before the operator has taken all steps. This file
 // judges the node after each step.
 
-// needsStopFirst reports whether a failing kubelet could start between two of the steps of the plan t, at a risk that the later
-// steps remove.
-func (t *trial) needsStopFirst(steps []Action) bool {
-	if !t.search.mayRestartByItself() {
-		return false
+// againstEarlyStart is for a failing kubelet that could start between two of the actions of the plan t, at a risk that the later
+// actions remove. needsStop tells the caller to put a stop of the kubelet first. Talos cannot stop its kubelet, so there the
+// actions are reordered instead.
+func (t *trial) againstEarlyStart(actions []Action) (ordered []Action, needsStop bool) {
+	if !t.search.mayRestartByItself() || t.firstRiskyStart(actions) == never {
+		return actions, false
 	}
+	if t.search.node.Node.Distribution != "Talos" {
+		return actions, true
+	}
+	ordered = t.withLatestStart(actions)
+	if t.firstRiskyStart(ordered) != never {
+		ordered = slices.Clone(ordered)
+		for i := range ordered {
+			ordered[i].risksEarlyStart = true
+		}
+	}
+	return ordered, false
+}
+
+// withLatestStart reorders the edits among the actions so that a risky start comes as late as possible. The kubelet keeps
+// failing while one necessary edit is missing, so it is enough to try each edit as the last one.
+func (t *trial) withLatestStart(actions []Action) []Action {
+	best, latest := actions, t.firstRiskyStart(actions)
+	for i, a := range actions {
+		if a.Instead || a.phase() != editing {
+			continue
+		}
+		reordered := slices.Concat(actions[:i], actions[i+1:], []Action{a})
+		if start := t.firstRiskyStart(reordered); start > latest {
+			best, latest = reordered, start
+		}
+	}
+	return best
+}
+
+// never is the result of firstRiskyStart for steps that are safe.
+const never = math.MaxInt
+
+// firstRiskyStart returns the index of the first step after which a failing kubelet could start at a risk that the later steps remove.
+func (t *trial) firstRiskyStart(actions []Action) int {
+	steps := t.search.node.command.withOtherSettings(actions)
 	steps = inOrder(filter(steps, func(a Action) bool { return !a.Instead }))
 	for i, a := range steps {
 		// A drain needs a kubelet that has started, and the later phases stop or start the kubelet themselves.
@@ -24,17 +61,35 @@ func (t *trial) needsStopFirst(steps []Action) bool {
 			break
 		}
 		if t.mayStartAtRisk(steps[:i+1], steps[i+1:]) {
-			return true
+			return i
 		}
 	}
-	return false
+	return never
+}
+
+// addNotesForTalos says what the steps cannot prevent on Talos. After each change of the kubelet's settings, Talos compares the
+// state files with them, and restarts even a working kubelet.
+func (out *solution) addNotesForTalos() {
+	for _, when := range []phase{reviving, editing} {
+		isEdit := func(a Action) bool {
+			return a.phase() == when && a.File == "" && slices.Contains([]Kind{SetConfig, RemoveConfig, CorrectConfig}, a.Kind)
+		}
+		if len(instructionTexts(filter(out.actions, isEdit))) > 1 {
+			out.addNote("Talos restarts the kubelet whenever its settings change, so apply consecutive edits together, in one patch")
+		}
+	}
+	if slices.ContainsFunc(out.actions, func(a Action) bool { return a.risksEarlyStart }) {
+		out.simulated = false
+		out.addNote("Talos cannot stop its kubelet, so the kubelet may start before all steps are done, and running pods may be affected. " +
+			"If the kubelet has started, check the node again before you go on")
+	}
 }
 
 // mayRestartByItself reports whether the node's own kubelet may be failing, in a unit that starts it again and again.
 func (x *search) mayRestartByItself() bool {
 	ch, n := x.node, x.node.Node
 	switch {
-	case n.Kubelet.Running, n.Kubelet.Stopped, n.Distribution == "Talos": // Talos cannot stop its kubelet
+	case n.Kubelet.Running, n.Kubelet.Stopped:
 		return false
 	case n.Kubelet.Outage.IsFailure(), n.Live && n.HasOtherSettings():
 		return true
