@@ -73,9 +73,22 @@ func (r *record) isGenuine(m match, all []match, who speaker, isFatal bool) bool
 		// record that is about restoring a state file.
 		return who == kubelet && effectFits && !r.hasWords("restorestatefromcheckpoint")
 	}
-	// A Common message about a pod counts only if the record also has a distinctive message with the same effect.
+	if m.effect == message.Blocks && who == unknownSpeaker && r.isErrorOfDriver(isFatal) {
+		return true
+	}
+	// Otherwise a Common message about a pod counts only if the record also has a distinctive message with the same effect.
 	confirmsEffect := func(other match) bool { return other.effect == m.effect && other.entry.Rank != message.Common }
 	return slices.ContainsFunc(all, confirmsEffect)
+}
+
+// isErrorOfDriver reports whether a record with an error about some checkpoint is a DRA driver's. isFatal is set if the program
+// ended with it.
+func (r *record) isErrorOfDriver(isFatal bool) bool {
+	wordsOfDrivers := []string{"errorcreatingdriver", "checkpointedrccleanup", "kubeletplugins"}
+	// Some drivers exit with no more than the error of the kubelet's checkpoint manager, which they use.
+	errorsOfManager := []string{"checkpointunexpectedendofjsoninput", "checkpointinvalidcharacter", "checkpointjsoncannotunmarshal",
+		"checkpointcheckpointisnotfound"}
+	return slices.ContainsFunc(wordsOfDrivers, r.hasWords) || (isFatal && slices.ContainsFunc(errorsOfManager, r.hasWords))
 }
 
 // isPastedAlone reports whether the whole input is a single line that begins with the matched message, as when someone

@@ -16,7 +16,13 @@ func (s *scanner) conclude() {
 	for _, f := range all {
 		f.Pods = sorted.Keys(f.newestFor)
 		f.Resolved = s.isResolved(f)
+		mayBeCause := func(other *Finding) bool { return other.isMissingRecord() && other.Newest.mayShareHost(f.Newest) }
+		if f.isBarePanic && slices.ContainsFunc(all, mayBeCause) {
+			f.Entry = &message.ResizeCrash
+		}
 	}
+	all = slices.DeleteFunc(all, func(f *Finding) bool { return f.Entry == &survivablePanic })
+	var missingRecords []*Finding // that line repeats for as long as its pod runs, so it would always come before the real faults
 	for _, f := range all {
 		if f.Effect == message.Harmless {
 			s.Harmless = append(s.Harmless, f)
@@ -26,6 +32,10 @@ func (s *scanner) conclude() {
 			continue
 		}
 		if f.Effect == message.MayReject && !f.keepUndecidedPods(all) { // other lines say what happened to all its pods
+			continue
+		}
+		if f.isMissingRecord() {
+			missingRecords = append(missingRecords, f)
 			continue
 		}
 		if isInCatalogue := f.Entry.Rank < message.Unknown; isInCatalogue {
@@ -38,7 +48,10 @@ func (s *scanner) conclude() {
 			s.Unknown = f
 		}
 	}
+	s.Findings = append(s.Findings, missingRecords...)
 }
+
+func (f *Finding) isMissingRecord() bool { return f.Entry.ID == message.NoActuatedRecord.ID }
 
 // newestFirst returns the findings, the newest first. It sorts by line before it sorts by time, so that findings
 // without comparable times still get a fixed order.
@@ -127,6 +140,9 @@ func (f *Finding) isExplainedBy(other *Finding) bool {
 	if f.isSummary { // systemd says only that the unit has failed, so any actual error of the kubelet says more
 		isCurrentError := other.Effect == message.Stops && !other.isSummary && !other.Resolved
 		return isCurrentError && f.Newest.mayShareHost(other.Newest)
+	}
+	if f.isMissingRecord() { // the line is not harmless then
+		return other.Entry.ID == message.ResizeCrash.ID && f.Newest.mayShareHost(other.Newest)
 	}
 	otherSaysMore := f.isVague && other.precision() > f.precision()
 	return otherSaysMore && f.Effect == other.Effect && f.isSameFailureAs(other)

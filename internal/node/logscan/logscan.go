@@ -28,7 +28,7 @@ type Report struct {
 	IsLog bool
 	// NoEntries is set if journalctl printed "-- No entries --". Cut is set if the line of an error is truncated.
 	NoEntries, Cut bool
-	// Findings are the known messages, the newest first. Each is listed once per host.
+	// Findings are the known messages, the newest first, but message.NoActuatedRecord last. Each is listed once per host.
 	Findings []*Finding
 	// Harmless are the messages that only look like faults.
 	Harmless []*Finding
@@ -65,6 +65,8 @@ type Finding struct {
 	isVague bool
 	// isSummary is set if systemd only says that the unit has failed, which any other failure in the text explains.
 	isSummary bool
+	// isBarePanic is set for the dereference of a nil pointer if no stack shows where in Kubernetes that happened.
+	isBarePanic bool
 	// isUnordered is set if it is uncertain which occurrence is the newest, because their times cannot be compared.
 	isUnordered bool
 }
@@ -271,11 +273,15 @@ func mayBeResize(values message.Values) bool {
 // fatalText finds a fatal error after klog's header, and before a stack, the usage or the other fields of an export.
 var fatalText = lazyregexp.New(`(?s)^(?:[IWEF]\d{4} [\d:.]+ +\d+ \S+\] (.*?)(?:\n\n|", ?"[\w.@]+":|$)|(.*?)(?:\n\n|\n\[signal|$))`)
 
+// survivablePanic is reported only if conclude replaces it by message.ResizeCrash.
+var survivablePanic = message.Entry{ID: "panic", Rank: message.Unknown}
+
 // addFailure records a finding if r, which has no known message, still shows that the kubelet has failed. The record
 // may be a supervisor's notice that the kubelet has exited, systemd's notice that the unit has failed, or a fatal
 // error. who is the program that wrote r, and isFatal is set if that program ended with it.
 func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 	f := Finding{Entry: &message.UnknownFailure, Effect: message.Stops, isVague: true}
+	f.isBarePanic = r.hasWords("nilpointerdereference") && !r.hasWords("kubernetespkg")
 	mayBeSupervisor := who != kubectl // such as systemd
 	switch {
 	case mayBeSupervisor && r.saysKubeletExited():
@@ -292,6 +298,9 @@ func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 		f.Quote = shorten(r.fatalError(), maxQuote)
 		f.Unattributed = who != kubelet
 		f.Cut = r.isTruncated && !r.hasWords("goroutine") // a stack trace has "..." for arguments, which is not a cut
+	case f.isBarePanic && who != otherProgram: // such as "Observed a panic", which a program may survive
+		f.Quote = shorten(r.fatalError(), maxQuote)
+		f.Entry = &survivablePanic
 	default:
 		return
 	}

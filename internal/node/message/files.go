@@ -138,7 +138,7 @@ var otherRelease = Topic{Title: "The file is from another release", Effect: Stop
 	Texts: []Text{"containerID '{container}' not found in initial containers list"},
 	Says:  "cpu_manager_state names container {container}, which no longer runs",
 	Cause: "the file has the format of kubelet 1.17 or older, which the kubelet can convert only while its containers exist",
-}}}
+}, ResizeCrash}}
 
 const differs = `configured policy "{policy}" differs from state checkpoint policy "{recorded}"`
 
@@ -196,7 +196,26 @@ var ignoredInput = Topic{Title: "The kubelet starts, but ignores something", Eff
 	Cause: "possibly the name is misspelled or wrongly indented, or this release does not have the field",
 	Codes: codes(finding.FieldsIgnored, finding.ConfigRefused),
 	Rank:  Common,
-}}}
+}, NoActuatedRecord}}
+
+// NoActuatedRecord is logged as an error, but matters only if [ResizeCrash] follows.
+var NoActuatedRecord = Entry{
+	ID:    "actuated-record-missing",
+	Texts: []Text{"Missing actuated resource record", "Missing actuated pod level resource record"},
+	Says:  "actuated_pods_state has no record of a running container or pod, which is usually harmless",
+	Cause: "likely the pod started before an upgrade, or the file was lost. A container with resizePolicy RestartContainer may restart once. " +
+		"The line repeats for a container without requests or limits, and a restart of the kubelet does not end that",
+}
+
+// ResizeCrash also replaces a panic without a stack if the log has [NoActuatedRecord] too.
+var ResizeCrash = Entry{
+	ID:    "resize-crash",
+	Texts: []Text{"invalid memory address or nil pointer dereference {} doPodResizeAction"},
+	Says:  "it crashed, possibly because actuated_pods_state has no record of a running pod",
+	Cause: "kubelets 1.33 to 1.36 resize such a pod, and crash if cgroupsPerQOS is false",
+	Next:  verify,
+	Codes: codes(finding.ResizeCrash),
+}
 
 var harmless = Topic{Title: "Nothing is wrong", Effect: Harmless, Entries: []Entry{{
 	ID: "device-file-not-found",

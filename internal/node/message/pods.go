@@ -169,6 +169,9 @@ var unscheduledPod = Topic{Title: "A pod is not scheduled", Effect: Blocks, Next
 	Rank:   Wrapper,
 }}}
 
+// creatingDriver is what NVIDIA's driver puts before an error at its start.
+const creatingDriver = "error creating driver: "
+
 var waitingPod = Topic{Title: "A pod waits for its claims or devices", Effect: Blocks, Next: explain, Entries: []Entry{{
 	ID: "driver-not-registered",
 	Texts: []Text{"DRA driver {driver} is not registered",
@@ -189,15 +192,26 @@ var waitingPod = Topic{Title: "A pod waits for its claims or devices", Effect: B
 }, {
 	ID: "driver-checkpoint-corrupt",
 	Texts: []Text{"unable to get checkpoint: checkpoint is corrupted", "unable to sync from checkpoint: checkpoint is corrupted",
-		"checkpoint failed checksum verification"},
+		"unable to load checkpoint: checkpoint is corrupted", "checkpoint failed checksum verification"},
 	Says:  "the checksum of the DRA driver's own checkpoint does not match",
 	Cause: "possibly another version of the driver wrote the file, or the file was changed; it is not one of the kubelet's files",
 }, {
-	ID:    "driver-checkpoint-unreadable",
-	Texts: []Text{"unable to get checkpoint: {error}", "unable to sync from checkpoint: {error}", "unable to restore from checkpoint: {error}"},
+	ID: "driver-checkpoint-unreadable",
+	Texts: []Text{"unable to get checkpoint: {error}", "unable to sync from checkpoint: {error}", "unable to restore from checkpoint: {error}",
+		// Many programs are "unable to load checkpoint", so only the errors that the SR-IOV driver can have count.
+		"unable to load checkpoint: unexpected end of JSON input", "unable to load checkpoint: invalid character",
+		"unable to load checkpoint: json: cannot unmarshal", "unable to load checkpoint: {} kubelet/plugins/{error}"},
 	Says:  "the DRA driver cannot read its own checkpoint: {error}",
 	Cause: "possibly the file is missing, damaged or from another version of the driver; it is not one of the kubelet's files",
 	Rank:  Common,
+}, {
+	ID: "driver-checkpoint-unusable",
+	Texts: []Text{"unable to sync to checkpoint: {error}", creatingDriver + "unable to create checkpoint manager: {error}",
+		creatingDriver + "unable to list checkpoints: {error}", creatingDriver + "unable to create checkpoint: {error}",
+		creatingDriver + "unable to create fresh checkpoint: {error}", creatingDriver + "unable to update checkpoint: {error}"},
+	Says:  "the DRA driver cannot create or update its own checkpoint: {error}",
+	Cause: "possibly the disk is full or read-only, or the driver may not write to its directory; it is not one of the kubelet's files",
+	Rank:  Wrapper,
 }, {
 	ID: "device-held-by-claim",
 	Texts: []Text{"requested device {device} is already allocated to different claim {otherClaim}",

@@ -1,0 +1,61 @@
+package command
+
+import (
+	"strings"
+	"testing"
+)
+
+// wantFirstLine checks the exit code and the first line that ckpt explain gives for a log without its node. It returns the whole answer.
+func wantFirstLine(t *testing.T, log string, code int, want string) string {
+	t.Helper()
+	got, said := runWithInput(log, "explain", "-", "--root", t.TempDir())
+	if first, _, _ := strings.Cut(said, "\n"); got != code || !strings.Contains(first, want) {
+		t.Errorf("for\n%s\nexplain exits with %d and says\n%swant %d and %q", log, got, said, code, want)
+	}
+	return said
+}
+
+func TestExitOfADriverIsExplained(t *testing.T) {
+	const (
+		earlierLine = "I0303 09:00:00.000000       1 main.go:20] listening\n"
+		cannotRead  = "the DRA driver cannot read its own checkpoint"
+		file        = "/var/lib/kubelet/plugins/nic.example.com/checkpoint.json"
+	)
+	for line, want := range map[string]string{
+		"Error: unable to load checkpoint: checkpoint is corrupted":                                 "the checksum of the DRA driver's own checkpoint",
+		"Error: unable to load checkpoint: unexpected end of JSON input":                            cannotRead,
+		"Error: unable to load checkpoint: open " + file + ": permission denied":                    cannotRead,
+		"Error: unable to sync from checkpoint: invalid character 'x' after top-level value":        cannotRead,
+		"Error: unable to restore from checkpoint: unmarshal JSON from " + file + ": EOF":           cannotRead,
+		"Error: error creating driver: unable to get checkpoint: error acquiring cplock: timeout":   cannotRead,
+		"Error: error creating driver: unable to update checkpoint: write: no space left on device": "the DRA driver cannot create or update",
+	} {
+		wantFirstLine(t, earlierLine+line, exitBad, want)
+	}
+	for _, line := range []string{
+		"Error: unable to load checkpoint: the tensor has another shape",
+		"Error: unable to get checkpoint: no such shard",
+		"Error: error creating driver: the database is locked",
+	} {
+		wantFirstLine(t, earlierLine+line, exitUndecided, "may not come from the kubelet")
+	}
+}
+
+func TestMissingActuatedRecordIsExplained(t *testing.T) {
+	const (
+		missing    = logHeader + `"Missing actuated resource record" pod="lab/web" container="app"` + "\n"
+		prefix     = "Mar 03 09:00:01 node-07 kubelet[900]: "
+		nilPointer = prefix + "panic: runtime error: invalid memory address or nil pointer dereference\n"
+		stack      = prefix + "goroutine 7 [running]:\n" + prefix + "k8s.io/kubernetes/pkg/kubelet/"
+	)
+	wantFirstLine(t, strings.Repeat(missing, 60), exitUndecided, "actuated_pods_state has no record of a running container or pod, which is usually harmless")
+	wantFirstLine(t, emptyState+missing, exitBad, "cpu_manager_state is empty")
+	wantFirstLine(t, missing+nilPointer+stack+"stats.(*Provider).List(...)", exitUndecided, "an error that ckpt does not know")
+	const observed = logHeader + `"Observed a panic" panic="runtime error: invalid memory address or nil pointer dereference"`
+	wantFirstLine(t, observed, exitUndecided, "no known error")
+	for _, crash := range []string{observed, nilPointer, nilPointer + stack + "kuberuntime.(*kubeGenericRuntimeManager).doPodResizeAction(...)"} {
+		if said := wantFirstLine(t, missing+crash, exitBad, "crashed, possibly because actuated_pods_state"); strings.Contains(said, "harmless") {
+			t.Errorf("explain calls the line before a crash harmless:\n%s", said)
+		}
+	}
+}
