@@ -23,9 +23,6 @@ const settlingTime = 2 * time.Minute
 // writeTime is how long a driver or the kubelet gets to finish writing a file.
 const writeTime = 100 * time.Millisecond
 
-// driverFiles are the names under which drivers keep their claims in plugins/DRIVER.
-var driverFiles = []string{"checkpoint.json", "claims"}
-
 // readDrivers reads the checkpoints of DRA drivers into Snapshot.Drivers, and their sockets and CDI files into
 // Snapshot.ClaimEvidence. It does nothing if the caller needs only one kind of state file.
 //
@@ -123,8 +120,7 @@ func (r driverReader) driverCheckpoints(claimed map[string][]string) (found map[
 	files := r.files.root.WithQuota(input.MaxSize, "checkpoints of drivers")
 	for _, driver := range r.files.listDir(path.Join(r.snap.Dir, "plugins")) {
 		_, isDriver := claimed[driver]
-		// driverFiles are the names that drivers give their checkpoints. The first file that is a checkpoint is used.
-		for _, name := range driverFiles {
+		for _, name := range dradriver.FileNames { // the first file that is a checkpoint is used
 			file := path.Join("plugins", driver, name)
 			checkpoint, err := r.readCheckpoint(files, path.Join(r.snap.Dir, file), isDriver)
 			if isDriver && err != nil && !IsMissing(err) {

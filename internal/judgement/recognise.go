@@ -2,6 +2,8 @@ package judgement
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"path"
 	"strings"
@@ -93,7 +95,9 @@ var (
 // checkpoint.State. A file can be both. If it is either, the findings from reading it as a kubelet's file are dropped.
 func (f *File) recogniseOtherPrograms(blob []byte, q Question) {
 	v := &f.Verdict
-	if v.Kind == kubelet.Unknown {
+	if driver := dradriver.DriverAt(q.Name); driver != "" {
+		f.readInDriverDir(blob, driver)
+	} else if v.Kind == kubelet.Unknown {
 		f.Driver = dradriver.Read(blob)
 	}
 	if f.Driver != nil {
@@ -117,6 +121,21 @@ func (f *File) recogniseOtherPrograms(blob []byte, q Question) {
 	f.IsProgramState, v.Findings = true, nil
 	if err := state.Check(); err != nil {
 		v.Findings = []kubelet.Finding{finding.StateCorrupt.At("", err)}
+	}
+}
+
+// readInDriverDir reads a file whose path is that of a DRA driver's checkpoint. No kubelet reads a file there, so the path
+// outweighs --kind, and any likeness of a truncated file to one of the kubelet's.
+func (f *File) readInDriverDir(blob []byte, driver string) {
+	verdict := kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther}
+	if json.Valid(blob) {
+		f.Driver = dradriver.Read(blob)
+	} else {
+		f.Driver = dradriver.ReadInDriverDir(blob)
+		verdict.Damage = cmp.Or(f.Verdict.Damage, &kubelet.Damage{Reason: kubelet.DamageSyntax})
+	}
+	if f.Driver != nil {
+		f.Driver.Driver, f.Verdict = driver, verdict
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"slices"
 	"sync"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -27,7 +28,27 @@ func findBadClaims(snap *node.Snapshot, onlyFile string) []Mismatch {
 	if !asksAboutClaims || snap.Running.Idle() {
 		return nil
 	}
-	return append(unwatchedDrivers(snap), faultyClaims(snap)...)
+	ofClaims := faultyClaims(snap)
+	return slices.Concat(unwatchedDrivers(snap), ofClaims, otherCorruptCheckpoints(snap, ofClaims))
+}
+
+// otherCorruptCheckpoints returns a mismatch for each corrupt checkpoint of a driver that no mismatch in ofClaims is about. Such
+// a file keeps new pods waiting. The kubelet may have no record of their claims, because it records a claim only once the driver
+// has registered.
+func otherCorruptCheckpoints(snap *node.Snapshot, ofClaims []Mismatch) (all []Mismatch) {
+	for file, checkpoint := range sorted.All(snap.Drivers) {
+		isReported := slices.ContainsFunc(ofClaims, func(m Mismatch) bool { return m.corruptCheckpoint == file })
+		if !checkpoint.Corrupt || isReported {
+			continue
+		}
+		row := finding.DriverCheckpointCorrupt
+		row.Message = "the checkpoint of DRA driver %s is corrupt: the driver may fail, and new pods then wait for their claims"
+		onNode := driverCheckpointPath(snap, dradriver.Status{Driver: checkpoint.Driver, CheckpointFile: file})
+		row.Hint = "the corrupt file is " + onNode + "; see the driver's log"
+		const noPod = ""
+		all = append(all, claimMismatch(noPod, row.At(onNode, checkpoint.Driver)))
+	}
+	return all
 }
 
 // unwatchedDrivers returns a mismatch for each DRA driver that registers in the default directory, while the kubelet
@@ -63,9 +84,14 @@ func faultyClaims(snap *node.Snapshot) (all []Mismatch) {
 			all = append(all, claimMismatch(noPod, claimFinding(snap, fault, noPod)))
 		}
 		for _, uid := range fault.Pods {
-			if !isGone(uid) {
-				all = append(all, claimMismatch(uid, claimFinding(snap, fault, uid)))
+			if isGone(uid) {
+				continue
 			}
+			m := claimMismatch(uid, claimFinding(snap, fault, uid))
+			if fault.Kind == dradriver.CheckpointCorrupt {
+				m.corruptCheckpoint = fault.CheckpointFile
+			}
+			all = append(all, m)
 		}
 	}
 	return all

@@ -21,6 +21,8 @@ type Mismatch struct {
 	holdings.Mismatch
 	File    string
 	Finding kubelet.Finding
+
+	corruptCheckpoint string // the path of a driver's checkpoint, if Finding says that it is corrupt
 }
 
 // findMismatches returns the running containers that differ from what the state files assign to them. If file is not

@@ -10,6 +10,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"hash/fnv"
 	"maps"
 	"path"
 	"regexp"
@@ -182,6 +183,24 @@ func readAPIObject(file object) *Checkpoint {
 
 var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
+// UsualFileName is what most drivers call their checkpoint.
+const UsualFileName = "checkpoint.json"
+
+// FileNames are the names under which drivers keep their claims in plugins/DRIVER.
+var FileNames = []string{UsualFileName, "claims"}
+
+// DriverAt returns the driver whose checkpoint has this path, such as plugins/gpu.nvidia.com/checkpoint.json. It returns ""
+// for any other path.
+func DriverAt(file string) string {
+	dir := path.Dir(file)
+	driver := path.Base(dir)
+	isDomain := strings.Contains(driver, ".") // other programs have a directory called plugins too
+	if !isDomain || path.Base(path.Dir(dir)) != "plugins" || !slices.Contains(FileNames, path.Base(file)) {
+		return ""
+	}
+	return driver
+}
+
 // ReadInDriverDir decodes a file from a DRA driver's own directory, and returns nil if it is no checkpoint. The place
 // shows whose file it is, so it accepts more than [Read] does:
 //   - a checkpoint.State with claims by UID, as examples/dra-driver writes it;
@@ -266,13 +285,17 @@ func (o object) topChecksumCoversV1() bool {
 	return o["checksum"] != nil && o["v1"] != nil
 }
 
-// isChecksumOf reports whether stored, a JSON number, is the checksum of a JSON text without its white space.
+// isChecksumOf reports whether stored, a JSON number, is the checksum of a JSON text without its white space. Most
+// drivers use the kubelet's checksum, which hashes Go's dump of the bytes. Some hash the bytes themselves.
 func isChecksumOf(stored json.RawMessage, text string) bool {
 	var compact bytes.Buffer
 	if json.Compact(&compact, []byte(text)) != nil {
 		return false
 	}
-	return string(stored) == strconv.FormatUint(uint64(checksum.New(compact.Bytes())), 10)
+	plain := fnv.New32a()
+	plain.Write(compact.Bytes())
+	sum, err := strconv.ParseUint(string(stored), 10, 64)
+	return err == nil && (sum == uint64(checksum.New(compact.Bytes())) || sum == uint64(plain.Sum32()))
 }
 
 // readClaim decodes a claim's name, state and devices; the simplest drivers store only a list of devices. It also sets

@@ -7,6 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -101,10 +102,26 @@ func (b *builder) describeDriver() {
 		b.say("is a valid checkpoint of " + owner + " (not checked against a node)")
 		return
 	}
-	b.say("is a corrupt checkpoint of " + owner + ": the checksum does not match")
-	b.addCause("the file was changed after the driver wrote it")
+	if b.Verdict.Damage != nil {
+		b.say("is " + damageOfJSON(b.Verdict.Damage) + ", and its path is that of the checkpoint of " + owner)
+		b.addExcerpt()
+	} else {
+		b.say("is a corrupt checkpoint of " + owner + ": the checksum does not match")
+		b.addCause("likely the file was changed since the driver wrote it; possibly the driver computes its checksum in a way that ckpt does not know")
+	}
 	b.addNote("ckpt does not repair a driver's checkpoint; the driver's log shows whether it has failed or started empty")
 	b.answer.Next = "to see which pods are affected, run on the node: sudo ckpt verify"
+}
+
+// damageOfJSON completes the sentence "FILE is …" for a file that does not parse.
+func damageOfJSON(d *kubelet.Damage) string {
+	switch d.Reason {
+	case kubelet.DamageEmpty:
+		return "empty"
+	case kubelet.DamageTruncated:
+		return "truncated"
+	}
+	return "not valid JSON"
 }
 
 // describeProgramState answers for a file that another program has written with the library type checkpoint.State.
@@ -146,6 +163,10 @@ func (b *builder) describeForeign() {
 	case pipename.Is(b.Name) && b.Verdict.Damage != nil && b.Verdict.Damage.Reason == kubelet.DamageEmpty:
 		b.say("is empty")
 		b.answer.Next = "check the command before the pipe; if the state file itself is empty, run on its node: sudo ckpt verify"
+	case b.Verdict.Damage != nil && path.Base(b.Name) == dradriver.UsualFileName:
+		b.say("is " + damageOfJSON(b.Verdict.Damage) + "; no state file of the kubelet has this name, but the checkpoints of DRA drivers do")
+		b.addExcerpt()
+		b.answer.Next = "if the file is a driver's, see the driver's log, and run on the node: sudo ckpt verify"
 	case b.Verdict.Damage != nil && fault != nil:
 		b.say("is not valid JSON, and its name does not show which state file it is")
 		b.addCause(fault.Message)
