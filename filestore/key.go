@@ -4,6 +4,8 @@ import (
 	"io/fs"
 	"regexp"
 	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/anyname"
 )
 
 // maxKey is the kubelet's limit. It leaves room for a name like .KEY.tmp in the usual
@@ -25,13 +27,20 @@ func ValidateKey(key string) error {
 	return nil
 }
 
+func (s *Store) validateKey(key string) error {
+	if _, takesAnyName := s.id.(anyname.FS); takesAnyName {
+		return nil
+	}
+	return ValidateKey(key)
+}
+
 // backupSuffix ends the names of the copies that a checkpoint.State and ckpt fix keep.
 var backupSuffix = regexp.MustCompile(`\.(old-[0-9a-f]{8}|ckpt-backup-[0-9]{8}T[0-9]{6}Z(-[0-9]+)?)$`)
 
-func keysOf(infos []fs.FileInfo, backups bool) []string {
+func (s *Store) keysOf(infos []fs.FileInfo, backups bool) []string {
 	keys := []string{}
 	for _, info := range infos {
-		if !info.IsDir() && ValidateKey(info.Name()) == nil && backupSuffix.MatchString(info.Name()) == backups {
+		if !info.IsDir() && s.validateKey(info.Name()) == nil && backupSuffix.MatchString(info.Name()) == backups {
 			keys = append(keys, info.Name())
 		}
 	}

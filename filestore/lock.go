@@ -33,7 +33,7 @@ func withPatience(ctx context.Context) (context.Context, context.CancelFunc) {
 // Use it for work that must not run twice at once, such as a driver's Prepare while the next release of the driver starts. If that
 // work changes a key, do not use the key as the name: Write, Update and Delete take the lock with the key's name themselves.
 func (s *Store) Lock(ctx context.Context, name string) (unlock func(), err error) {
-	if err := ValidateKey(name); err != nil {
+	if err := s.validateKey(name); err != nil {
 		return nil, err
 	}
 	if err := ctx.Err(); err != nil {

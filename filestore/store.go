@@ -112,7 +112,7 @@ func (s *Store) Path(key string) string { return filepath.Join(s.dir, key) }
 
 // Read returns the value of key, or ErrKeyNotFound.
 func (s *Store) Read(key string) ([]byte, error) {
-	if err := ValidateKey(key); err != nil {
+	if err := s.validateKey(key); err != nil {
 		return nil, err
 	}
 	data, _, err := s.read(s.Path(key))
@@ -178,7 +178,7 @@ func (s *Store) list(backups bool) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return keysOf(infos, backups), nil
+	return s.keysOf(infos, backups), nil
 }
 
 func (s *Store) readDir() ([]fs.FileInfo, error) {

@@ -42,8 +42,6 @@ type Details struct {
 	// Fix is what ckpt fix FILE does, and Reseal what it does with --reseal. A change either has steps that lead to a good
 	// file, or has a refusal, or has neither because there is nothing to do.
 	Fix, Reseal remedy.Change
-	// NeedsRename is set by the command if ckpt fix cannot write a file of this name.
-	NeedsRename bool
 }
 
 // HasEditToKeep reports whether ckpt fix --reseal works, and has another result than ckpt fix.

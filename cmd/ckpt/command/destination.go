@@ -148,10 +148,7 @@ func (o *destination) writeFiles(cmd *cobra.Command, root string, files []rewrit
 	if _, isStateFile := rewrite.KubeletDir(o.out); isStateFile {
 		return writeStateFiles(cmd.Context(), "" /* root */, files)
 	}
-	if err := rewrite.CheckOutput(o.out); err != nil || o.dryRun {
-		return err
-	}
-	return rewrite.WriteOutput(file)
+	return rewrite.WriteOutput(file, o.dryRun)
 }
 
 // summary is the report of migrate, repair or adopt. Scripts depend on its JSON fields.

@@ -175,13 +175,20 @@ func TestEditWhileAskingIsNotDropped(t *testing.T) {
 	wantVerbs(t, "")
 }
 
-func TestUnsupportedNameGetsAdviceToRename(t *testing.T) {
+func TestFileOfAnyNameIsRepaired(t *testing.T) {
 	corrupt := string(readAll(t, openFile(t, "../../../examples/corrupt/memory_manager_state")))
 	t.Chdir(t.TempDir())
-	setContent(t, "memory_manager_state(1)", corrupt)
-	says(t, "verify memory_manager_state(1)", exitBad, "give the file a plain name")
-	setContent(t, "plain", corrupt)
-	says(t, "fix --yes plain", exitGood)
+	for _, name := range []string{"memory_manager_state(1)", ".état_"} {
+		setContent(t, name, corrupt)
+		says(t, "verify "+name, exitBad, "to restore the original content, run: ckpt fix ")
+		says(t, "fix --yes "+name, exitGood)
+		says(t, "migrate --kubelet 1.37 --in-place "+name, exitGood)
+		says(t, "fix --undo --yes "+name, exitGood)
+		says(t, "fix --undo --yes "+name, exitGood)
+		if got := string(readAll(t, openFile(t, name))); got != corrupt {
+			t.Errorf("after two undos, %s contains %s", name, got)
+		}
+	}
 }
 
 // On this real node, the CPU file has a harmless edit. A start also rejects a pod for the memory of its completed init container,

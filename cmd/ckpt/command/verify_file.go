@@ -3,14 +3,12 @@ package command
 import (
 	"cmp"
 	"errors"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
-	"github.com/kubeckpt/ckpt/filestore"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/judgement"
@@ -193,7 +191,6 @@ func reportOfFile(judged judgement.File, blob []byte) report.File {
 		f.CheckState(blob) // lists the file's versions
 	}
 	f.Verdict = judged.Verdict
-	judged.NeedsRename = filestore.ValidateKey(filepath.Base(judged.Name)) != nil
 	*fileanswer.DetailsOf(&f) = judged.Details
 	for _, inner := range judged.Pasted {
 		f.Pasted = append(f.Pasted, reportOfFile(inner, nil))

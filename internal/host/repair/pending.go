@@ -13,7 +13,7 @@ import (
 
 // pendingFile exists next to the state files from just before ckpt stops the kubelet until the kubelet is up again. It distinguishes
 // a kubelet that ckpt has stopped from one that an operator wants stopped.
-const pendingFile = "ckpt-fix.pending"
+const pendingFile = rewrite.Pending
 
 // pending is the content of pendingFile. It records that ckpt fix still has to start the kubelet.
 type pending struct {

@@ -8,12 +8,14 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/filestore"
+	"github.com/kubeckpt/ckpt/internal/anyname"
 )
 
 // preservingFS is a file system on which a new file gets the mode, owner and attributes of the
 // one that it replaces, and a backup those of its original in dir.
 type preservingFS struct {
 	filestore.OS
+	anyname.Mark
 	dir string
 }
 

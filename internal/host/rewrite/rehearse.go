@@ -31,12 +31,10 @@ func (d *Dir) CheckAttributes(files []File) error {
 	return nil
 }
 
-// CheckAccess returns an error if the name of one of the files, or the permissions of a directory, would make [Dir.Replace]
-// fail. It writes nothing.
+// CheckAccess returns an error if the permissions of a directory would make [Dir.Replace] fail. It writes nothing.
 func (d *Dir) CheckAccess(files []File) error {
 	for _, f := range files {
-		err := cmp.Or(filestore.ValidateKey(filepath.Base(f.Path)),
-			checkMayCreateIn(filepath.Dir(f.Path)), checkMayCreateIn(backupDir(f.Path)), checkMayCreateIn(d.Path))
+		err := cmp.Or(checkMayWriteIn(filepath.Dir(f.Path)), checkMayWriteIn(backupDir(f.Path)), checkMayWriteIn(d.Path))
 		if err != nil {
 			return explainError(f.Path, err)
 		}
@@ -124,5 +122,13 @@ func (t trialFile) write() error {
 	if err := os.Remove(t.path()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return createLike(t.original, t.path(), t.content)
+	f, err := os.OpenFile(t.path(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(t.content)
+	if err := cmp.Or(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return copyMetadata(t.original, t.path())
 }

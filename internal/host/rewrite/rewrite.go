@@ -34,6 +34,9 @@ import (
 // Log is the file beside the state files that lists what was replaced.
 const Log = "ckpt-fix.log"
 
+// Pending is the file beside the state files that says that ckpt fix still has to start the kubelet.
+const Pending = "ckpt-fix.pending"
+
 // ReasonUndo is the Why of a change that takes an earlier one back.
 const ReasonUndo = "undo"
 
@@ -102,7 +105,7 @@ func (d *Dir) Replace(files []File) error {
 		return err
 	}
 	for i := range files {
-		err := d.replaceFile(&files[i])
+		err := d.replaceFile(&files[i], files[i].Old != nil)
 		if err == nil {
 			continue
 		}
@@ -134,9 +137,9 @@ func (d *Dir) checkWritten(files []File) error {
 	return nil
 }
 
-// replaceFile backs up one file and writes its new content, and sets f.Backup and f.Written. It fails if the file no longer contains
-// f.Old, or if its kubelet is running.
-func (d *Dir) replaceFile(f *File) error {
+// replaceFile backs up one file if needsBackup is set, and writes its new content. It sets f.Backup and f.Written. It fails if the
+// file no longer contains f.Old, or if its kubelet is running.
+func (d *Dir) replaceFile(f *File, needsBackup bool) error {
 	if kubeletDir, isStateFile := KubeletDir(f.Path); isStateFile {
 		owner := Kubelet{Root: d.Root, Dir: kubeletDir}
 		if _, err := owner.checkNotRunning(); err != nil {
@@ -154,7 +157,7 @@ func (d *Dir) replaceFile(f *File) error {
 		if exists != existed || !bytes.Equal(current, f.Old) {
 			return nil, errChanged
 		}
-		if exists {
+		if needsBackup {
 			f.Backup, err = d.writeBackup(f.Path, current)
 		}
 		return f.New, err
@@ -176,27 +179,20 @@ func (d *Dir) writeBackup(path string, data []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	backupName, surplus := nextBackup(name, backupsOf(name, allBackups))
+	older := backupsOf(name, allBackups)
+	nameWithTime := name + BackupMark + time.Now().UTC().Format("20060102T150405Z")
+	backupName := nameWithTime
+	for n := 2; slices.Contains(older, backupName); n++ { // there may be several backups in one second
+		backupName = fmt.Sprintf("%s-%d", nameWithTime, n)
+	}
 	if err := store.Write(backupName, data); err != nil {
 		return "", err
 	}
-	for _, oldBackup := range surplus {
+	surplus := max(0, len(older)+1-maxEntries) // the new backup counts too
+	for _, oldBackup := range older[:surplus] {
 		_ = store.Delete(oldBackup) // one backup too many does no harm
 	}
 	return store.Path(backupName), nil
-}
-
-const backupTime = "20060102T150405Z"
-
-// nextBackup returns the name for a new backup of the named file. older are its backups, oldest first, and surplus are
-// those that must go so that at most maxEntries remain.
-func nextBackup(name string, older []string) (backup string, surplus []string) {
-	nameWithTime := name + BackupMark + time.Now().UTC().Format(backupTime)
-	backup = nameWithTime
-	for n := 2; slices.Contains(older, backup); n++ { // there may be several backups in one second
-		backup = fmt.Sprintf("%s-%d", nameWithTime, n)
-	}
-	return backup, older[:max(0, len(older)+1-maxEntries)] // the new backup counts too
 }
 
 // rollBack puts back the old state of files that were already written, and sets Restored in each File for which that
@@ -253,15 +249,11 @@ func (d *Dir) readFile(path string) ([]byte, error) {
 // explainError turns an error in reading or writing the file at path into a message for the user. The message names the
 // file once, and says what to do if that is known. It returns nil if err is nil.
 func explainError(path string, err error) error {
-	_, isBadName := errors.AsType[*filestore.InvalidKeyError](err)
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, errChanged):
 		return fmt.Errorf("%q has changed since it was read; repeat your ckpt command", path)
-	case isBadName:
-		return fmt.Errorf("%q cannot be written, because ckpt does not support its name\n"+
-			"a name may contain only letters, digits, '-', '_' and '.', and must begin and end with a letter or digit", path)
 	case errors.Is(err, syscall.EACCES):
 		return fmt.Errorf("%q: %w; try again with sudo", path, syscall.EACCES)
 	case strings.Contains(err.Error(), path):

@@ -9,7 +9,7 @@ import (
 // groups are the parts of the module, the lowest first. A package may import those of its own
 // group and of the groups before it. It belongs to the longest directory that contains it.
 var groups = [][]string{
-	{"checksum", "filestore", "internal/collections", "internal/quantity", "internal/recent", "internal/sorted", "internal/text"},
+	{"checksum", "filestore", "internal/anyname", "internal/collections", "internal/quantity", "internal/recent", "internal/sorted", "internal/text"},
 	{"internal/state", "migrate", "checkpoint"},
 	{"internal/kubelet", "checkpoint/kubelet"},
 	{"internal/node"},

@@ -62,14 +62,9 @@ func (b *builder) fixHere() assess.Action {
 	if b.Fix.Steps[0].Does == remedy.Restore {
 		purpose = toRestore
 	}
-	if b.NeedsRename {
-		return assess.Action{Kind: assess.Manual, Text: purpose + ", " + renameAndRun + "ckpt fix" + kubeletFlag(b.Release) + " on it", File: b.Name}
-	}
 	command := "ckpt fix" + b.fileArguments()
 	return assess.Action{Kind: assess.RunFix, Text: purpose + ", run: " + command, Run: command, Command: command, File: b.Name}
 }
-
-const renameAndRun = "give the file a plain name without spaces or symbols, and run "
 
 func (b *builder) fileArguments() string {
 	return b.NodeFlags + kubeletFlag(b.Release) + " " + termtext.ShellPath(b.Name)
@@ -96,9 +91,6 @@ func (b *builder) adviseRepair(release string) {
 func (b *builder) stepToKeepEdit() string {
 	if !b.HasEditToKeep() || pipename.Is(b.Name) || b.OnNode {
 		return ""
-	}
-	if b.NeedsRename {
-		return "to keep your own edit, " + renameAndRun + "ckpt fix --reseal on it"
 	}
 	return remedy.ToKeepEdit + "ckpt fix --reseal" + b.fileArguments()
 }
