@@ -27,13 +27,18 @@ func (r *repeatFlags) addFlags(cmd *cobra.Command) {
 	cmd.Flags().DurationVar(&r.every, "every", 0, "repeat the check at this `INTERVAL`, such as 5m, until interrupted")
 }
 
-// checkFlags rejects an --every that cannot work.
+// checkFlags rejects an --every that cannot work, and a --write that would destroy data.
 func (r *repeatFlags) checkFlags(cmd *cobra.Command, paths []string) error {
 	switch {
 	case r.every < 0:
 		return errors.New("--every cannot be negative")
 	case r.every > 0 && slices.ContainsFunc(inputs(cmd, paths), pipename.Is):
 		return errors.New("--every cannot be used with standard input or a pipe, which can be read only once")
+	case r.file == "":
+		return nil
+	}
+	if what := whyToKeep(cmd, paths, r.file); what != "" {
+		return fmt.Errorf("--write would replace %q with the answer, but that file is %s; name another file", r.file, what)
 	}
 	return nil
 }
@@ -100,7 +105,7 @@ func replaceFile(name string, text []byte) error {
 	draft := filepath.Join(filepath.Dir(name), ".ckpt-"+rand.Text())
 	f, err := os.OpenFile(draft, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
-		return err
+		return fmt.Errorf("--write: %q cannot be written: %w", name, errors.Unwrap(err)) // the user does not know the draft
 	}
 	defer os.Remove(draft)
 	_, err = f.Write(text)
