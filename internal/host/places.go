@@ -20,8 +20,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/sniff"
 	"github.com/kubeckpt/ckpt/internal/host/unpack"
-	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
 // Place is one node that was found in a path argument. If Err is set, it is instead a part of the path that could not
@@ -122,61 +120,6 @@ func (p *Places) addDir(dir string) (added bool) {
 		}
 	}
 	return true
-}
-
-// WithNodesBelow returns paths, followed by the archives and kubelet directories that are found below them. It is for
-// commands that read single files, which would otherwise see only the files directly in each directory. It adds a kubelet's
-// directory only if that is at var/lib/kubelet below a node's root, and ignores the errors of the search. A path that is
-// a node's root is replaced by its kubelet's directory.
-func WithNodesBelow(opts Options, paths []string) []string {
-	var all, below []string
-	for _, dir := range paths {
-		s := newSearch(opts)
-		if pipename.Is(dir) || isDir(s.files, dir+"/pods") { // a kubelet's directory has the pods' volumes, which are not searched
-			all = append(all, dir)
-			continue
-		}
-		if _, isRoot := s.nodeAtRoot(dir); isRoot && isDir(s.files, path.Join(dir, node.StateDir)) {
-			all = append(all, path.Join(dir, node.StateDir))
-			continue
-		}
-		all = append(all, dir)
-		for _, m := range s.searchEntries(dir) {
-			switch {
-			case m.isArchive():
-				below = append(below, m.archive)
-			case m.err != nil, m.node.Bare: // Bare marks a copy of only the kubelet's directory, which has no root
-			case strings.HasSuffix(m.dir, node.StateDir):
-				below = append(below, m.dir)
-			default:
-				below = append(below, path.Join(m.dir, node.StateDir))
-			}
-		}
-	}
-	return append(all, below...)
-}
-
-// searchEntries returns the nodes, archives and errors that it finds in the subdirectories of dir.
-//
-// The files directly in dir are searched only if dir has state files. A command such as "ckpt explain DIR" then reads just the
-// state files, and would miss an archive beside them. Without state files, the command reads the files in dir itself.
-func (s *search) searchEntries(dir string) (found []match) {
-	entries, _ := s.files.Entries(dir)
-	hasStateFiles := hasStateFile(s.files, dir)
-	for _, entry := range entries {
-		if entry.Special || isMetadata(entry.Name) {
-			continue
-		}
-		entryPath := path.Join(dir, entry.Name)
-		if !entry.Regular && isDir(s.files, entryPath) {
-			const parentIsSystemRoot = false
-			inEntry, _ := s.searchDir(entryPath, startDepth, parentIsSystemRoot)
-			found = append(found, inEntry...)
-		} else if hasStateFiles {
-			found = append(found, s.searchFile(entryPath)...)
-		}
-	}
-	return found
 }
 
 // addFile handles a path argument that is not a directory. It adds an archive to p.matches. It adds an error instead if the file

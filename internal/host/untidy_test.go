@@ -134,7 +134,7 @@ func TestLinksBesideNodes(t *testing.T) {
 func TestNodesBelowSingleFiles(t *testing.T) {
 	dir := filepath.ToSlash(plant(t, layer{"cpu_manager_state": "{}", "b.tgz": "", "old/cpu_manager_state": "{}", "x/y/c" + state: "{}"}))
 	want := []string{dir, dir + "/b.tgz", dir + "/x/y/c" + node.StateDir}
-	if got := WithNodesBelow(Options{}, []string{dir}); !slices.Equal(got, want) {
+	if got := WithNodesBelow(Options{}, []string{dir}).Paths; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

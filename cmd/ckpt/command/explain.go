@@ -185,9 +185,10 @@ func nodeHoldings(n *node.Snapshot, starts []startup.Result) report.Holdings {
 	return report.HoldingsOf(contents, podNames(n), machine, reserved)
 }
 
-// explainFiles runs ckpt explain for single files. It prints a page or a JSON object for each file at paths. With
+// explainFiles runs ckpt explain for single files. It prints a page or a JSON object for each of the files. With
 // --cpu, --numa or --pod, it answers only that question from all files together.
-func (o *explainOptions) explainFiles(cmd *cobra.Command, paths []string) error {
+func (o *explainOptions) explainFiles(cmd *cobra.Command, found host.SingleFiles) error {
+	paths := found.Paths
 	nodes := &fileNodes{o: &o.verifyOptions, cmd: cmd, cache: new(host.Cache)}
 	flags, err := nodes.flagsForFiles(paths)
 	if err != nil {
@@ -206,7 +207,7 @@ func (o *explainOptions) explainFiles(cmd *cobra.Command, paths []string) error 
 	show := o.fileOptions(cmd, question)
 	show.Content = true
 
-	how := judgeOptions{question: question, search: search, explains: true}
+	how := judgeOptions{question: question, search: search, explains: true, wholeNodes: nodes.notGood(found)}
 	if o.who.Asked() { // the question is only about the content, so the files' nodes are not assessed
 		return o.judgeAll(cmd, reader, paths, &whoPrinter{w: cmd.OutOrStdout(), who: o.who, show: show}, how)
 	}

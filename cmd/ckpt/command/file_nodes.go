@@ -1,6 +1,8 @@
 package command
 
 import (
+	"cmp"
+	"iter"
 	"path"
 	"path/filepath"
 	"slices"
@@ -9,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
@@ -31,6 +35,8 @@ type fileNodes struct {
 	where host.Options
 	snap  *node.Snapshot
 	wait  podWait
+	// worst has the worst outcome of the files that were assessed on each node, by keyOf.
+	worst map[string]assess.Outcome
 	// skippedNode is set once a flag has kept a file from being judged with its node.
 	skippedNode bool
 	// settings say what flags such as --set mean for the files that are judged without a node. flagsForFiles sets them.
@@ -40,10 +46,13 @@ type fileNodes struct {
 // flagsRuleOutNode reports whether the flags force ckpt to judge files alone, even if they lie on a node. --kind and
 // --policy do, because they apply only to single files. So does a --kubelet release whose start ckpt cannot simulate.
 func (o *verifyOptions) flagsRuleOutNode() bool {
-	return o.hasSingleFileFlags() || slices.ContainsFunc(o.releases, func(name string) bool {
-		release, err := parseRelease(name)
-		return err == nil && !slices.Contains(startup.Releases(), release)
-	})
+	return o.hasSingleFileFlags() || slices.ContainsFunc(o.releases, isOnlyForFiles)
+}
+
+// isOnlyForFiles reports whether a value of --kubelet names a release whose start ckpt cannot simulate.
+func isOnlyForFiles(name string) bool {
+	release, err := parseRelease(name)
+	return err == nil && !slices.Contains(startup.Releases(), release)
 }
 
 // readNodeOf reads the node that a state file belongs to. For example, /host/var/lib/kubelet/cpu_manager_state belongs
@@ -111,7 +120,58 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 		return nil, err
 	}
 	n.snap = result.Snapshot // the node's next file is judged by the latest reading
+	if n.worst == nil {
+		n.worst = map[string]assess.Outcome{}
+	}
+	n.worst[keyOf(n.snap)] = assess.Worse(n.worst[keyOf(n.snap)], result.Outcome)
 	return result, nil
+}
+
+// keyOf identifies a node, by whichever path it was reached.
+func keyOf(snap *node.Snapshot) string {
+	dir, _ := new(input.Reader).Resolve(snap.HostDir)
+	dir, _ = filepath.Abs(cmp.Or(dir, snap.HostDir))
+	return dir
+}
+
+// notGood assesses the nodes that the files came from, and yields an answer for each that is not good. A node's files cannot
+// answer for it: one may be missing, or the flags may have them judged alone. A node is left out if the answers for its files
+// already had its outcome.
+func (n *fileNodes) notGood(found host.SingleFiles) iter.Seq2[report.File, error] {
+	return func(yield func(report.File, error) bool) {
+		places := found.Nodes
+		if !n.o.flagsRuleOutNode() { // with such flags, a kubelet's directory stands only for its files
+			places = slices.Concat(places, found.KubeletDirs)
+		}
+		if len(places) == 0 {
+			return
+		}
+		o := *n.o
+		o.kind, o.policy, o.releases = "", "", slices.DeleteFunc(slices.Clone(o.releases), isOnlyForFiles)
+		flags, err := o.nodeOptions(n.cmd)
+		if err != nil {
+			yield(report.File{}, err)
+			return
+		}
+		flags.Cache = n.cache
+		for _, place := range places {
+			f := report.File{Name: place.Path, Verdict: kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateUnreadable}}
+			f.Failure = &report.Failure{Reason: string(input.Directory), Message: "is a node; check it on its own"}
+			f.OnNode, err = o.assessNode(n.cmd, flags, place.Options, false /* oneOfSeveral */)
+			outcome := f.Outcome(o.strict)
+			// A copy of only the kubelet's directory has no machine, so it is normal that its outcome is unknown.
+			isGoodEnough := outcome == assess.Good || (place.Bare && outcome == assess.Unknown)
+			if err == nil && (isGoodEnough || n.worst[keyOf(f.OnNode.Snapshot)] == outcome) {
+				continue
+			}
+			if !isUsageError(err) { // the outcome is unknown, and the node's own check says why
+				err = nil
+			}
+			if !yield(f, err) {
+				return
+			}
+		}
+	}
 }
 
 // dirOf says how a suggested ckpt fix reaches the named file and its node, which must have been read last. It returns nil for

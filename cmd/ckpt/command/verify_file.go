@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"errors"
+	"iter"
 
 	"github.com/spf13/cobra"
 
@@ -15,9 +16,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
-// verifyFiles prints a verdict for each file at paths. A file in a node's kubelet directory is judged as part of that
+// verifyFiles prints a verdict for each of the files. A file in a node's kubelet directory is judged as part of that
 // node. The error carries the worst exit code.
-func (o *verifyOptions) verifyFiles(cmd *cobra.Command, paths []string, format report.Format) (err error) {
+func (o *verifyOptions) verifyFiles(cmd *cobra.Command, found host.SingleFiles, format report.Format) (err error) {
+	paths := found.Paths
 	nodes := &fileNodes{o: o, cmd: cmd, cache: new(host.Cache)}
 	flags, err := nodes.flagsForFiles(paths)
 	if err != nil {
@@ -56,7 +58,7 @@ func (o *verifyOptions) verifyFiles(cmd *cobra.Command, paths []string, format r
 	if err != nil {
 		return err
 	}
-	how := judgeOptions{question: question, strict: o.strict, onNode: nodes.assessFile}
+	how := judgeOptions{question: question, strict: o.strict, onNode: nodes.assessFile, wholeNodes: nodes.notGood(found)}
 	if o.table != nil { // the deprecated -o table or -o wide
 		return o.judgeAll(cmd, reader, paths, o.table.withHeader(out), how)
 	}
@@ -78,6 +80,8 @@ type judgeOptions struct {
 	judgeLogs bool
 	// onNode assesses a file as part of its node. If it is nil, every file is judged alone.
 	onNode func(name string) (*assess.Result, error)
+	// wholeNodes yields the answers that are printed after those for the files.
+	wholeNodes iter.Seq2[report.File, error]
 }
 
 // maxFailedSearches limits the searches that find no repair in one ckpt verify. Such a search
@@ -90,7 +94,7 @@ func (o *console) judgeAll(cmd *cobra.Command, r *input.Reader, paths []string, 
 	code := assess.Good
 	status := newProgress(o.env, "files", fractionDone(r.Expand(paths)))
 	failedSearches := 0
-	var interrupted error
+	var failure error
 	for item, err := range inOrder(cmd.Context(), r.Expand(paths), workerCount(), how.judgeItem) {
 		f := item.file
 		// The searches run one by one. That bounds their memory, and makes it predictable which files are searched.
@@ -102,7 +106,7 @@ func (o *console) judgeAll(cmd *cobra.Command, r *input.Reader, paths []string, 
 			err = cmd.Context().Err()
 		}
 		if err != nil {
-			interrupted = err // returned only after p is closed, so that JSON output stays valid
+			failure = err // returned only after p is closed, so that JSON output stays valid
 			break
 		}
 		code = assess.Worse(code, f.Outcome(how.strict))
@@ -117,13 +121,21 @@ func (o *console) judgeAll(cmd *cobra.Command, r *input.Reader, paths []string, 
 		status.advance()
 	}
 	status.clearLine()
+	if failure == nil {
+		for f, err := range how.wholeNodes {
+			if failure = err; err != nil {
+				break
+			}
+			code = assess.Worse(code, f.Outcome(how.strict))
+			if err := p.File(f); err != nil {
+				return asUndecided(err)
+			}
+		}
+	}
 	if err := p.Close(); err != nil {
 		return asUndecided(err)
 	}
-	if interrupted != nil {
-		return interrupted
-	}
-	return exitWith(code)
+	return cmp.Or(failure, exitWith(code))
 }
 
 // judgedItem is a file that was judged without a search. toSearch has its bytes if a search may find out more.
