@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -63,8 +64,10 @@ func (m *Migration) Changes() []Change { return Changes(m.Source.Content, cmp.Or
 // Migrate converts a state file to the exact bytes that the target kubelet writes for the same content. It ignores
 // o.Releases and o.Gates.
 //
-// Unlike [Convert], Migrate succeeds even if data is lost, so check Losses and Gaps before you use the result. Its error
-// is a [*BrokenError], [*LayoutError], [*TargetError], [*ContainersError] or [*RefusedError].
+// Unlike [Convert], Migrate succeeds even if data is lost, so check Losses and Gaps before you use the result. A missing
+// checksum is a gap if the target refuses the source without it.
+//
+// The error is a [*BrokenError], [*LayoutError], [*TargetError], [*ContainersError] or [*RefusedError].
 func Migrate(blob []byte, to Target, o Options) (Migration, error) {
 	o.Releases, o.Gates = nil, nil
 	v := Judge(blob, o)
@@ -93,6 +96,10 @@ func Migrate(blob []byte, to Target, o Options) (Migration, error) {
 	for _, gap := range c.gaps {
 		m.Gaps = append(m.Gaps, migrate.Loss(gap))
 	}
+	if v.State == StateUnsigned && needsChecksum(to, &m) {
+		const reason = "nothing confirms the content, and the target refuses the file without a checksum"
+		m.Gaps = append(m.Gaps, migrate.Loss{Path: v.Checksums[0].Field, Reason: reason})
+	}
 	for _, f := range v.Findings {
 		if f.Code == finding.UnknownField.Code {
 			m.Losses = append(m.Losses, migrate.Loss{Path: f.Path, Reason: f.Message})
@@ -109,6 +116,22 @@ func Migrate(blob []byte, to Target, o Options) (Migration, error) {
 		m.Findings = append(m.Findings, finding.CPUsDropped.At("defaultCpuSet", c.unassigned))
 	}
 	return m, nil
+}
+
+// needsChecksum reports whether the target of m refuses the source, which has no checksum, before it looks at the content. A
+// target without a release stands for all releases that write its format.
+func needsChecksum(to Target, m *Migration) bool {
+	releases := []string{m.Release}
+	k := kindNamed(m.Kind)
+	for _, w := range k.kubelets() {
+		if writes, _, _ := k.example(w); to.Release == "" && writes == m.To {
+			releases = append(releases, w.Release.String())
+		}
+	}
+	return slices.ContainsFunc(m.Source.Kubelets, func(a Answer) bool {
+		isTarget := slices.Contains(releases, a.Release) && maps.Equal(a.Gates, m.Gates)
+		return isTarget && a.Verdict == Refused && a.Read == ""
+	})
 }
 
 func notMigrated(v *Verdict) error {

@@ -223,7 +223,9 @@ func (s *repairSummary) writeText(p *page.Page) {
 	}
 	addChanges(&rows, s.Changes)
 	rows.Add("lost", s.Gone...)
-	addFindings(&rows, "error", s.Faults)
+	for _, f := range s.Faults {
+		rows.Add("error", f.Message+" ["+f.Code+"]")
+	}
 	rows.Add("written", s.Out)
 	rows.Add("backup", s.Backup)
 	p.Answer(page.Strong, s.headline(), rows...)

@@ -180,12 +180,6 @@ func (o *destination) printSummary(cmd *cobra.Command, s summary, code exitCode,
 	return exitWith(code)
 }
 
-func addFindings(rows *output.Rows, label string, findings []kubelet.Finding) {
-	for _, f := range findings {
-		rows.Add(label, f.Message+" ["+f.Code+"]")
-	}
-}
-
 // orEmpty returns a copy of list that is not nil, so that JSON has [] instead of null.
 func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
 

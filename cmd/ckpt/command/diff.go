@@ -1,6 +1,7 @@
 package command
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"path"
@@ -77,7 +78,7 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 		return asUndecided(err)
 	}
 	comparesNodes, secretsAreMasked := nodes != nil, anyIsCollected(nodes)
-	diffs, undecodable := comparePairs(cmd, pairs, opts)
+	diffs, undecodable := o.comparePairs(cmd, pairs, opts)
 	// The text output can say that a file was left out, so it shows the other files. The JSON has no field for that.
 	if undecodable != nil && (len(diffs) == 0 || o.output == "json") {
 		return asUndecided(errNotCompared(undecodable))
@@ -147,9 +148,9 @@ type undecodableFile struct {
 }
 
 // comparePairs returns the differences of each pair of files that can be decoded, and lists the other pairs.
-func comparePairs(cmd *cobra.Command, pairs [][2]namedBlob, opts kubelet.Options) (diffs []report.Diff, undecodable []undecodableFile) {
+func (o *diffOptions) comparePairs(cmd *cobra.Command, pairs [][2]namedBlob, opts kubelet.Options) (diffs []report.Diff, undecodable []undecodableFile) {
 	for _, pair := range pairs {
-		diff, err := compareFiles(cmd, pair, opts)
+		diff, err := o.compareFiles(cmd, pair, opts)
 		if err != nil {
 			undecodable = append(undecodable, undecodableFile{name: path.Base(pair[0].name), err: err})
 			continue
@@ -269,11 +270,12 @@ func nodeAt(cmd *cobra.Command, root, dir string) (where host.Options, isNode bo
 	return host.Options{Root: path.Join(root, dir), Bare: true}, hasStateFile, nil
 }
 
-// compareFiles decodes a pair of files, of which one may be missing, and returns their differences. Some formats store
-// their state twice, with a legacy half for older kubelets. The values in that half are not compared, but a note is
-// printed if it contradicts the rest of its file. The files also count as different if one has such a contradiction in a
-// field where the other has none.
-func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (report.Diff, error) {
+// compareFiles decodes a pair of files, of which one may be missing, and returns their differences.
+//
+// Some formats store their state twice, with a legacy half for older kubelets. A note is printed if that half contradicts the
+// rest of its file. The files count as different if one has such a contradiction in a field where the other has none. If
+// nothing else differs, the text shows the differences of the legacy halves.
+func (o *diffOptions) compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (report.Diff, error) {
 	a, b := pair[0], pair[1]
 	if a.blob == nil || b.blob == nil {
 		return report.DiffOfMissing(a.name, b.name, a.blob == nil), nil
@@ -290,21 +292,37 @@ func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (
 		return report.Diff{}, err
 	}
 	legacyA, legacyB := legacyHalfDifferences(old), legacyHalfDifferences(now)
-	noteLegacyHalf(cmd, a.name, legacyA)
-	noteLegacyHalf(cmd, b.name, legacyB)
 	// The legacy halves must differ if they contradict the rest of their files in different fields.
 	halvesDiffer := !slices.Equal(legacyA, legacyB)
-	return report.DiffOf(a.name, b.name, old, now, halvesDiffer), nil
+	diff := report.DiffOf(a.name, b.name, old, now, halvesDiffer)
+	shown := "diff shows only the copy for newer kubelets, so run ckpt verify to see the change"
+	if halvesDiffer && len(diff.Differences) == 0 && o.output == "text" {
+		diff = report.DiffOf(a.name, b.name, legacyHalfOf(a.blob, old), legacyHalfOf(b.blob, now), halvesDiffer)
+		shown = "the copies for newer kubelets are the same, so diff shows those for older kubelets"
+	}
+	for i, fields := range [][]string{legacyA, legacyB} {
+		if len(fields) > 0 {
+			printNote(cmd, fmt.Sprintf("%q: the copy of the state for older kubelets differs from the rest of the file (%s); %s",
+				pair[i].name, strings.Join(fields, ", "), shown))
+		}
+	}
+	return diff, nil
 }
 
-// noteLegacyHalf prints a note that the given fields of a file differ between its state and the copy that it keeps for
-// older kubelets. Without fields it prints nothing.
-func noteLegacyHalf(cmd *cobra.Command, file string, fields []string) {
-	if len(fields) > 0 {
-		printNote(cmd, fmt.Sprintf("%q: the copy of the state for older kubelets differs from the rest of the file (%s); "+
-			"diff shows only the copy for newer kubelets, so run ckpt verify to see the change",
-			file, strings.Join(fields, ", ")))
+// legacyHalfOf returns the verdict on what an older kubelet reads of blob. It returns whole, the verdict on all of blob, if that
+// part cannot be decoded.
+func legacyHalfOf(blob []byte, whole kubelet.Verdict) kubelet.Verdict {
+	var members map[string]json.RawMessage
+	if len(whole.Checksums) < 2 || json.Unmarshal(blob, &members) != nil {
+		return whole
 	}
+	delete(members, "data")
+	delete(members, "dataChecksum")
+	half, _ := json.Marshal(members) // the members were just decoded
+	if v := kubelet.Judge(half, kubelet.Options{Kind: whole.Kind}); v.Content != nil {
+		return v
+	}
+	return whole
 }
 
 // legacyHalfDifferences returns the paths of the fields in which a file contradicts itself. Some formats store a second

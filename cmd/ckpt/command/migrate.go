@@ -3,7 +3,10 @@ package command
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -40,9 +43,12 @@ directory needs --in-place, and either all its files are migrated or none.
 migrate keeps a backup of each file that it replaces, unless that file is empty.
 To take back a migration in place, run ckpt fix --undo PATH.
 
-migrate refuses a corrupt file, and needs --allow-loss if data would be lost.
-It warns if the result itself would stop the kubelet, even if the source had the
-same fault. It does not check that the result fits the node.
+migrate refuses a corrupt file. It needs --allow-loss if data would be lost, or
+if the file has no checksum and the chosen kubelet refuses it without one. To
+keep an edit of your own, run ckpt fix --reseal first.
+
+migrate warns if the result itself would stop the kubelet, even if the source
+had the same fault. It does not check that the result fits the node.
 
 migrate never stops or starts a kubelet, and refuses to replace a state file
 while the kubelet runs. To make only the changes that a node needs for another
@@ -57,7 +63,7 @@ file is corrupt, damaged or does not suit the release, or data would be lost;
 or written, or its kubelet is running. With --allow-loss, exit code 1 can follow
 a write: the loss has made the file inconsistent, so the kubelet may not start.`,
 		Example: `  ckpt migrate --kubelet 1.37 -o v3.json memory_manager_state
-  ckpt migrate --format memory/v1 -o v1.json v3.json
+  ckpt migrate --format v1 -o v1.json v3.json
   ckpt migrate --kubelet 1.35 --in-place cpu_manager_state
   sudo ckpt migrate --kubelet 1.32 --dry-run /var/lib/kubelet`,
 		Args: onePath,
@@ -67,7 +73,7 @@ a write: the loss has made the file inconsistent, so the kubelet may not start.`
 	o.fileFlags.addFlags(cmd)
 	f := cmd.Flags()
 	f.StringVar(&o.to.Release, "kubelet", "", "write the file as this kubelet `RELEASE` does, such as 1.37")
-	f.StringVar(&o.to.Format, "format", "", "write this `FORMAT`, such as memory/v1; ckpt debug formats lists them")
+	f.StringVar(&o.to.Format, "format", "", "write this `FORMAT`, such as v3 or memory/v3; ckpt debug formats lists them")
 	f.BoolVar(&o.allowLoss, "allow-loss", false, "write the result even if data is lost")
 	f.Lookup("gates").Usage = "write the file as a kubelet with these feature `GATES` does, such as PodLevelResourceManagers=true"
 	return cmd
@@ -76,6 +82,9 @@ a write: the loss has made the file inconsistent, so the kubelet may not start.`
 // parseFlags validates the flags for migrating o.source. It sets the target o.to, and o.opts, the options for reading the
 // source files.
 func (o *migrateOptions) parseFlags(cmd *cobra.Command) (err error) {
+	if err := o.parseTarget(cmd); err != nil {
+		return err
+	}
 	if lacksDestination := !o.inPlace && !o.dryRun; o.source.isDir && (o.out != "" || lacksDestination) {
 		return errors.New("a directory is migrated in place: give --in-place or --dry-run, and no --output")
 	}
@@ -84,9 +93,6 @@ func (o *migrateOptions) parseFlags(cmd *cobra.Command) (err error) {
 	}
 	if o.source.isDir && o.to.Format != "" {
 		return errors.New("--format is for one file; a directory has files of several kinds, so give --kubelet RELEASE")
-	}
-	if err := o.parseTarget(cmd); err != nil {
-		return err
 	}
 	o.opts, err = o.fileFlags.kubeletOptions(new(rootFlag).newReader(cmd))
 	if err != nil {
@@ -105,7 +111,12 @@ func (o *migrateOptions) parseTarget(cmd *cobra.Command) (err error) {
 	if hasRelease == hasFormat {
 		return errors.New("give either --kubelet RELEASE or --format FORMAT")
 	}
-	if hasFormat {
+	switch {
+	case isVersion(o.to.Release):
+		return fmt.Errorf("--kubelet takes a release such as 1.37; to name the version of the file, use --format %s", strings.ToLower(o.to.Release))
+	case isVersion(o.to.Format): // convertAll checks it once the file's kind is known
+		return nil
+	case hasFormat:
 		return checkValue("--format", o.to.Format, writableFormats())
 	}
 	o.to.Release, err = o.source.parseRelease(cmd.Context(), o.to.Release)
@@ -115,6 +126,9 @@ func (o *migrateOptions) parseTarget(cmd *cobra.Command) (err error) {
 	o.releases = []string{o.to.Release} // so that kubeletOptions checks --gates against the target release
 	return nil
 }
+
+// isVersion reports whether text is a format without its kind, such as "v3".
+func isVersion(text string) bool { return regexp.MustCompile(`^[vV]\d+$`).MatchString(text) }
 
 // writableFormats returns the formats that some release writes.
 func writableFormats() (ids []string) {
@@ -147,14 +161,15 @@ func (o *migrateOptions) run(cmd *cobra.Command, args []string) (err error) {
 		return err
 	}
 	summary := &migrateSummary{SchemaVersion: 1, DryRun: o.dryRun, Files: files}
-	code, cause := o.checkCanWrite(files)
+	code := o.checkCanWrite(files)
+	var cause error
 	if code == exitGood {
 		cause = o.writeMigrated(cmd, files)
 		if cause != nil {
 			code, summary.writeFailed = exitUndecided, true
 		}
-	} else if !o.dryRun {
-		cause = errors.Join(cause, errors.New("nothing was written"))
+	} else {
+		cause = o.explainRefusal(cmd, summary)
 	}
 	// A new error in a converted file does not prevent the write, but still fails the command.
 	if code == exitGood && slices.ContainsFunc(files, (*migratedFile).hasNewError) {
@@ -176,7 +191,7 @@ func (o *migrateOptions) run(cmd *cobra.Command, args []string) (err error) {
 func (o *migrateOptions) replacesSources() bool { return o.inPlace || o.source.isDir }
 
 // convertAll converts the files of o.source in memory. The failure of a file is recorded in its result. The error is for a
-// directory without files, or for an --output that does not suit the result.
+// directory without files, or for a --format or --output that does not suit the file.
 func (o *migrateOptions) convertAll(cmd *cobra.Command) (files []*migratedFile, err error) {
 	paths, err := o.source.files(cmd)
 	if err != nil {
@@ -188,6 +203,12 @@ func (o *migrateOptions) convertAll(cmd *cobra.Command) (files []*migratedFile, 
 			o.followRename(f, stateFile, files)
 		}
 		files = append(files, f)
+	}
+	if kind := files[0].source.Kind; isVersion(o.to.Format) && kind != "" && kind != kubelet.Unknown {
+		ofKind := slices.DeleteFunc(writableFormats(), func(id string) bool { return !strings.HasPrefix(id, string(kind)+"/") })
+		if err := checkValue("--format", o.targetFor(kind).Format, ofKind); err != nil {
+			return nil, err
+		}
 	}
 	if o.out != "" && files[0].code == exitGood {
 		return files, o.checkOutputSuits(files[0].Kind)
@@ -207,20 +228,16 @@ func (o *migrateOptions) prepareForOutput(f *migratedFile) {
 	f.Differences = output.MaskChanges(f.Differences, o.showSecrets)
 }
 
-// checkCanWrite decides whether the converted files may be written. They may if every conversion has succeeded, and
-// either nothing is lost or --allow-loss is given. code is exitGood in that case, and otherwise the exit code of the
-// command. cause is the error to print if a loss forbids the write.
-func (o *migrateOptions) checkCanWrite(files []*migratedFile) (code exitCode, cause error) {
+// checkCanWrite returns exitGood if every conversion has succeeded, and either nothing is lost or --allow-loss is given.
+// Otherwise it returns the exit code of the command.
+func (o *migrateOptions) checkCanWrite(files []*migratedFile) (code exitCode) {
 	for _, f := range files {
 		code = assess.Worse(code, f.code)
-		if f.code != exitGood {
-			continue
-		}
 		if f.losesData() && !o.allowLoss {
-			code, cause = exitBad, lossError(files)
+			code = exitBad
 		}
 	}
-	return code, cause
+	return code
 }
 
 // writeMigrated writes the converted files, and records the outcome in each. It skips those that the target release

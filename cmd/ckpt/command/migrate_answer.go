@@ -1,9 +1,7 @@
 package command
 
 import (
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -34,6 +32,8 @@ type migrateSummary struct {
 
 	undo        string // the command that takes the migration back; "" if there is none
 	writeFailed bool   // the files were converted, but could not be written to their destination
+	// stepsAfterLoss say how to go on. They are set only if a loss has prevented the migration.
+	stepsAfterLoss output.Rows
 }
 
 // migratedFile is one file of ckpt migrate: its converted bytes, what the conversion loses, and whether it was written.
@@ -63,8 +63,10 @@ type migratedFile struct {
 	source, result kubelet.Verdict
 	old, new       []byte   // the source (nil if followRename has chosen a new file), and the result
 	code           exitCode // exitGood unless reading or converting the file has failed
-	// cause, fix and next are the rows that the text prints below Error.
-	cause, fix, next string
+	isFaulty       bool     // the migration has failed because of a fault that ckpt verify can explain
+	// refusal follows the words "FILE was not migrated", and says why. refusalRows have the cause and the steps.
+	refusal     string
+	refusalRows output.Rows
 
 	writerGates        map[string]bool // the target's feature gates that differ from its defaults
 	betterGates        map[string]bool // further gates with which less would be lost, or nil
@@ -72,6 +74,11 @@ type migratedFile struct {
 }
 
 func (f *migratedFile) losesData() bool { return len(f.Losses) > 0 || len(f.Gaps) > 0 }
+
+// needsChecksum reports whether the source has no checksum, and the target refuses it for that.
+func (f *migratedFile) needsChecksum() bool {
+	return slices.ContainsFunc(f.Gaps, func(gap migrate.Loss) bool { return gap.Path == f.source.Checksums[0].Field })
+}
 
 func (f *migratedFile) staysWritten() bool { return f.Written && !f.Restored }
 
@@ -86,6 +93,18 @@ func (s *migrateSummary) writeText(p *page.Page) {
 		if s.writeFailed && !f.Written { // the command's error says why, once for all files
 			continue
 		}
+		if f.refusal != "" {
+			notMigrated := " was not migrated"
+			if s.DryRun {
+				notMigrated = " cannot be migrated"
+			}
+			rows := f.refusalRows
+			if len(s.Files) == 1 {
+				rows = append(rows, s.stepsAfterLoss...)
+			}
+			p.Answer(page.Strong, report.DisplayName(f.File)+notMigrated+strings.TrimSuffix(f.refusal, ".")+".", rows...)
+			continue
+		}
 		writer := "as kubelet " + f.Release + " writes it"
 		if len(f.writerGates) > 0 {
 			writer += " with " + judgement.GateNames(f.writerGates)
@@ -93,36 +112,34 @@ func (s *migrateSummary) writeText(p *page.Page) {
 		var sentence string
 		var rows output.Rows
 		switch {
-		case f.Error != "":
-			sentence = " was not migrated: " + strings.TrimSuffix(f.Error, ".")
-			rows.Add("cause", f.cause)
 		case f.Unused != "":
 			sentence = " is left as it is: " + f.Unused
 		case f.Same:
 			sentence = fmt.Sprintf(" is already %s, %s", f.To, writer)
 			rows.Add("checksum", fileanswer.StoredChecksums(&f.result)...)
 		case !f.Written && !s.DryRun:
-			sentence = fmt.Sprintf(" was not migrated from %s to %s", f.From, f.To)
-			if !f.losesData() {
-				sentence += ", because another file cannot be migrated"
-			}
+			sentence = fmt.Sprintf(" was not migrated from %s to %s, because another file cannot be migrated", f.From, f.To)
 		default:
 			sentence = fmt.Sprintf(": %s → %s, %s", f.From, f.To, writer)
 			rows.Add("old checksum", fileanswer.StoredChecksums(&f.source)...)
 			rows.Add("new checksum", fileanswer.StoredChecksums(&f.result)...)
 		}
-		addFindings(&rows, "before", f.Findings)
+		for _, x := range f.Findings {
+			if !fileanswer.IsAboutReaders(x) {
+				rows.Add("warning", x.Message)
+			}
+		}
 		rows.Add("lost", describeLosses(f.Losses)...)
 		rows.Add("unknown", describeLosses(f.Gaps)...)
 		if len(f.Losses) == 0 { // otherwise the differences repeat the losses
 			rows.Add("change", words.Few(collections.MapSlice(f.Differences, edits.File{Kind: f.Kind}.Change))...)
 		}
-		addFindings(&rows, "after", f.Then)
+		for _, x := range f.Then {
+			rows.Add("warning", "in the result, "+x.Message)
+		}
 		if f.Warning != "" {
 			rows.Add("warning", f.Warning+"; to prepare a node, run there: sudo ckpt fix --kubelet "+f.Release)
 		}
-		rows.Add("fix", f.fix)
-		rows.Add("next", f.next)
 		rows.Add("note", f.Info, f.noteOnGate())
 		if f.Restored {
 			rows.Add("note", "this migration was undone, because another file could not be written")
@@ -131,6 +148,9 @@ func (s *migrateSummary) writeText(p *page.Page) {
 		}
 		rows.Add("backup", f.Backup)
 		p.Answer(page.Strong, report.DisplayName(f.File)+sentence+".", rows...)
+	}
+	if len(s.Files) > 1 && s.stepsAfterLoss != nil {
+		p.Answer(page.Strong, "Either all files are migrated or none.", s.stepsAfterLoss...)
 	}
 	if s.undo != "" {
 		p.Line(page.Span{Text: "To undo this migration, run: " + s.undo})
@@ -180,25 +200,6 @@ func describeLosses(losses []migrate.Loss) (lines []string) {
 		lines = append(lines, words.And(all...)+": "+reason)
 	}
 	return words.Few(lines)
-}
-
-// lossError says how to go on after a loss has prevented the migration. Feature gates that avoid the loss come first.
-func lossError(files []*migratedFile) error {
-	gates, kept := map[string]bool{}, "the data"
-	for _, f := range files {
-		if !f.losesData() {
-			continue
-		}
-		maps.Copy(gates, f.betterGates)
-		if !f.betterGatesKeepAll {
-			kept = "some of the data"
-		}
-	}
-	lines := []string{"the migration would lose data"}
-	if len(gates) > 0 {
-		lines = append(lines, "to keep "+kept+", add "+judgement.GatesFlag(gates)+", and start the kubelet with the same gates")
-	}
-	return errors.New(strings.Join(append(lines, "to accept the loss, add --allow-loss"), "\n"))
 }
 
 // noteOnNode advises ckpt verify if one of the files was written where a kubelet may read it. Otherwise it returns "".

@@ -4,13 +4,13 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
@@ -41,7 +41,7 @@ func (o *migrateOptions) convertFile(path string) *migratedFile {
 	}
 
 	// Convert it.
-	m, err := kubelet.Migrate(blob, o.to, opts)
+	m, err := kubelet.Migrate(blob, o.targetFor(f.source.Kind), opts)
 	if err != nil {
 		o.recordFailure(f, err)
 		return f
@@ -68,6 +68,15 @@ func (o *migrateOptions) convertFile(path string) *migratedFile {
 	return f
 }
 
+// targetFor returns the target for a file of this kind. A format such as "v3" becomes "memory/v3".
+func (o *migrateOptions) targetFor(kind kubelet.Kind) kubelet.Target {
+	to := o.to
+	if isVersion(to.Format) {
+		to.Format = string(kind) + "/" + strings.ToLower(to.Format)
+	}
+	return to
+}
+
 // warningOnStart says that the target will not or may not start with the result of f. It returns "" if the file shows no
 // such risk.
 func (f *migratedFile) warningOnStart(target kubelet.Answer) string {
@@ -90,7 +99,7 @@ func (f *migratedFile) warningOnStart(target kubelet.Answer) string {
 func (o *migrateOptions) findBetterGates(f *migratedFile, opts kubelet.Options) {
 	fewest := len(f.Losses)
 	for _, setting := range f.result.Kubelets { // the settings with fewer gates come first
-		to := kubelet.Target{Release: f.Release, Format: o.to.Format, Gates: map[string]bool{}}
+		to := kubelet.Target{Release: f.Release, Format: o.targetFor(f.Kind).Format, Gates: map[string]bool{}}
 		maps.Copy(to.Gates, o.to.Gates)
 		maps.Copy(to.Gates, setting.Gates)
 		if m, err := kubelet.Migrate(f.old, to, opts); err == nil && len(m.Losses) < fewest {
@@ -108,12 +117,12 @@ func (f *migratedFile) recordForeign(judged report.File) {
 	case judged.Log != nil:
 		f.Error = "it is " + fileanswer.LogInsteadOfFile
 		if !pipename.Is(f.File) {
-			f.next = "ckpt explain " + termtext.ShellPath(f.File)
+			f.refusalRows.Add("next", "ckpt explain "+termtext.ShellPath(f.File))
 		}
 	case judged.Driver != nil, judged.StateFile != nil:
 		f.Error = "it is the checkpoint of another program, not of the kubelet"
 	case fault != nil:
-		f.cause = fault.Message
+		f.refusalRows.Add("cause", fault.Message)
 	}
 }
 
@@ -127,12 +136,8 @@ func (o *migrateOptions) recordFailure(f *migratedFile, err error) {
 	_, sourceIsBroken := errors.AsType[*kubelet.BrokenError](err)
 	_, isRefused := errors.AsType[*kubelet.RefusedError](err)
 	_, needsContainers := errors.AsType[*kubelet.ContainersError](err)
-	if sourceIsBroken && f.source.Kind != kubelet.Unknown && format.IsCorruptOrDamaged(f.source.State) {
-		f.fix = "to repair the file first, run: ckpt fix " + termtext.ShellPath(o.source.shown(f.File))
-		if pipename.Is(f.File) {
-			f.fix = "save the input as a file, and repair that file with ckpt fix"
-		}
-	}
+	_, hasUnknownLayout := errors.AsType[*kubelet.LayoutError](err)
+	f.isFaulty = f.source.Kind != kubelet.Unknown && (sourceIsBroken || isRefused || hasUnknownLayout)
 	_, isStateFile := stateFileAt(f.File)
 	targetIsRelease := o.to.Format == ""
 	releaseHasNoSuchFile := targetHasNoFormat && targetIsRelease && isStateFile

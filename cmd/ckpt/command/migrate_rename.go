@@ -129,7 +129,7 @@ func (f *migratedFile) markUnused(why string) {
 	f.Unused = why
 	f.Losses, f.Gaps, f.Differences = nil, nil, nil
 	f.Findings, f.Then, f.Warning = nil, nil, ""
-	f.Error, f.fix, f.code = "", "", exitGood
+	f.Error, f.isFaulty, f.code = "", false, exitGood
 	f.betterGates, f.betterGatesKeepAll = nil, false
 }
 

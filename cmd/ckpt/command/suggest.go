@@ -93,6 +93,9 @@ func noSuchFlag(cmd *cobra.Command, err error) error {
 	if e.GetSpecifiedShortnames() != "" {
 		return err
 	}
+	if e.GetSpecifiedName() == "to" && cmd.Flags().Lookup("format") != nil {
+		return fmt.Errorf("%w; name a release with --kubelet 1.37, or the version of the file with --format v3", err)
+	}
 	if guess, ok := guessedFlags[e.GetSpecifiedName()]; ok && cmd.Flags().Lookup(guess.needs) != nil {
 		return fmt.Errorf("%w%s", err, didYouMean(guess.hint))
 	}

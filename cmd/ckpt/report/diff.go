@@ -168,6 +168,9 @@ func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool)
 		}
 		return []string{"only the " + owner + " node has this file: " + d.missing + " does not exist"}
 	}
+	if d.HalvesDiffer && len(d.Differences) == 0 {
+		return []string{"the copies of the state for older kubelets differ, but not in their assignments; ckpt verify shows the fault"}
+	}
 	old := HoldingsOf([]any{d.old}, podName, nil /* machine */, "" /* reserved */)
 	now := HoldingsOf([]any{d.now}, podName, nil /* machine */, "" /* reserved */)
 	ambiguous := ambiguousPodNames(old, now)

@@ -53,6 +53,9 @@ func (b *builder) describeStateFile() {
 		b.describePartlyCorrupt()
 	case hasError && b.listsContainerIDs() && refusedOnlyForContent:
 		b.describeNeedForContainers()
+	case hasError && hasNoChecksum && len(b.readers.cannotDecode) > 0:
+		b.describeCorrupt()
+		b.noteOtherReaders()
 	case hasError:
 		b.describeOtherKubelet()
 	case oldFormatIsTheAnswer:
@@ -189,7 +192,7 @@ func (b *builder) describeKubeletBug() {
 	b.adviseFix(toRepair, b.Release)
 }
 
-// describeCorrupt answers for a file that every kubelet refuses because of its checksum. A file with an unknown field
+// describeCorrupt answers for a file that kubelets refuse because of its checksum. A file with an unknown field
 // is not called corrupt, because a newer or patched kubelet may have included that field in the checksum. That doubt
 // does not apply if the diagnosis is certain of what has damaged the file.
 func (b *builder) describeCorrupt() {
@@ -219,12 +222,16 @@ func (b *builder) addNotesOnOtherReleases() {
 // errors that only say that some kubelet releases cannot use the file.
 func (b *builder) contentFault() *kubelet.Finding {
 	for i, x := range b.Verdict.Findings {
-		isAboutReaders := hasCode(x, finding.Refused, finding.Crash, finding.NoReader, finding.PreRelease, finding.IgnoresAndStops)
-		if x.Severity == kubelet.SeverityError && !isAboutReaders {
+		if x.Severity == kubelet.SeverityError && !IsAboutReaders(x) {
 			return &b.Verdict.Findings[i]
 		}
 	}
 	return nil
+}
+
+// IsAboutReaders reports whether x only says what some kubelet releases do with the file.
+func IsAboutReaders(x kubelet.Finding) bool {
+	return hasCode(x, finding.Refused, finding.Crash, finding.NoReader, finding.PreRelease, finding.IgnoresAndStops, finding.StartsEmpty)
 }
 
 // describeInconsistent answers for a file whose content contradicts itself. contentFault must not be nil.
