@@ -119,7 +119,7 @@ func (o *migrateOptions) explainMissingChecksum(f *migratedFile) {
 
 func (f *migratedFile) explainLoss() {
 	rows := &f.refusalRows
-	f.refusal = ", because a conversion from " + f.From + " to " + f.To + " would lose data"
+	f.refusal = ", because a conversion for kubelet " + f.Release + " would lose data"
 	switch {
 	case f.Unused != "":
 		f.refusal = ". Its data would be lost, because " + f.Unused
