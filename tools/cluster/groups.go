@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -114,8 +115,11 @@ func mountGroups() error {
 		if err := os.Mkdir(groups+scope, 0o755); err != nil {
 			return err
 		}
-		if err := os.WriteFile(groups+scope+"/cgroup.procs", []byte("0"), 0); err != nil {
-			return err
+		// A group that has processes passes on no controllers, so the node's first process and this one both leave it.
+		for _, pid := range []int{1, os.Getpid()} {
+			if err := os.WriteFile(groups+scope+"/cgroup.procs", []byte(strconv.Itoa(pid)), 0); err != nil {
+				return err
+			}
 		}
 		return passOn(groups)
 	}
@@ -160,6 +164,8 @@ func makePodsGroup() error {
 
 // acceptAnyCPUs covers the list of CPUs of a cgroup v1 group with an ordinary file. A kubelet without a CPU policy writes all
 // its CPUs there. If the kernel refused them, the kubelet would not go on to set the group's CPU weight and memory limit.
+//
+// Cgroup v2 gets no cover. There, the kubelet sets the weight and the limit before the CPUs, and opens no file that is a mount point.
 func acceptAnyCPUs(dir string) error {
 	const cover = "/run/kubepods.cpus"
 	parent := filepath.Dir(dir)
