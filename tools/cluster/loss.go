@@ -28,20 +28,29 @@ const (
 // loss is something that happens to state files.
 type loss struct {
 	name    string
-	crashes bool // the kubelet, whenever it starts; without a file, it would take CPUs away
+	kubelet kubeletCondition
 	do      func(c *cluster, node string) error
 }
 
+// kubeletCondition is how ckpt finds the kubelet after a loss.
+type kubeletCondition int
+
+const (
+	kubeletStopped  kubeletCondition = iota // if it started without a file, it would take CPUs away
+	kubeletRunning                          // it has not noticed the loss
+	kubeletCrashing                         // it fails whenever it starts
+)
+
 var losses = []loss{
-	{"both files lost", false, change(remove, cpuFile, memoryFile)},
-	{"CPU file lost", false, change(remove, cpuFile)},
-	{"memory file lost", false, change(remove, memoryFile)},
-	{"both files lost while the kubelet runs", false, func(c *cluster, node string) error {
+	{"both files lost", kubeletStopped, change(remove, cpuFile, memoryFile)},
+	{"CPU file lost", kubeletStopped, change(remove, cpuFile)},
+	{"memory file lost", kubeletStopped, change(remove, memoryFile)},
+	{"both files lost while the kubelet runs", kubeletRunning, func(c *cluster, node string) error {
 		return errors.Join(remove(c.root(node)+cpuFile), remove(c.root(node)+memoryFile))
 	}},
-	{"both files truncated", true, change(truncate, cpuFile, memoryFile)},
-	{"CPU file half-made", true, func(c *cluster, node string) error { return c.killHalfway(node, cpuFile) }},
-	{"memory file half-made", true, func(c *cluster, node string) error { return c.killHalfway(node, memoryFile) }},
+	{"both files truncated", kubeletCrashing, change(truncate, cpuFile, memoryFile)},
+	{"CPU file half-made", kubeletCrashing, func(c *cluster, node string) error { return c.killHalfway(node, cpuFile) }},
+	{"memory file half-made", kubeletCrashing, func(c *cluster, node string) error { return c.killHalfway(node, memoryFile) }},
 }
 
 func remove(path string) error { return os.Remove(path) }
@@ -82,7 +91,7 @@ func (c *cluster) crash(node string) error {
 		return err
 	}
 	return eventually("the kubelet to crash", func() error {
-		if now, err := os.ReadFile(c.root(node) + state); err != nil || strings.HasPrefix(string(now), "active ") {
+		if now, err := os.ReadFile(c.root(node) + state); err != nil || isActive(string(now)) {
 			return errors.Join(err, errors.New("it runs"))
 		}
 		return nil

@@ -131,14 +131,19 @@ func (p pod) gatedInit(name string) bool {
 	return len(p.Spec.InitContainers) > 0 && strings.HasSuffix(name, "/"+gatedContainer)
 }
 
-func (b *bench) serviceState() string {
-	text, _ := os.ReadFile(b.root(b.node) + state)
+func (c *cluster) serviceStateOf(node string) string {
+	text, _ := os.ReadFile(c.root(node) + state)
 	return string(text)
 }
 
+func (b *bench) serviceState() string { return b.serviceStateOf(b.node) }
+
+// isActive reports whether a kubelet with this service state runs.
+func isActive(service string) bool { return strings.HasPrefix(service, "active ") }
+
 // hasEnded reports whether the kubelet that had a service state runs no more.
 func (b *bench) hasEnded(service string) bool {
-	return !strings.HasPrefix(service, "active ") || b.serviceState() != service
+	return !isActive(service) || b.serviceState() != service
 }
 
 func (b *bench) lastError() (last string) {

@@ -281,7 +281,7 @@ func (op *operator) resumePods(step action) (err error) {
 	return err
 }
 
-func (op *operator) kubeletRuns() bool { return strings.HasPrefix(op.serviceState(), "active ") }
+func (op *operator) kubeletRuns() bool { return isActive(op.serviceState()) }
 
 // start starts the kubelet, unless it runs.
 func (op *operator) start() error {

@@ -193,28 +193,28 @@ func (c *cluster) lose(node string, l loss) (r result, err error) {
 	if err := l.do(c, node); err != nil {
 		return r, err
 	}
-	if l.crashes {
+	if l.kubelet == kubeletCrashing {
 		if err := c.crash(node); err != nil {
 			return r, err
 		}
 	}
-	said, err := c.output(node, "ckpt", "fix", "--yes")
+	said, err := c.fixLoss(node, l)
 	refusal := ""
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() == 1 {
 		refusal = said
-		said, err = c.output(node, "ckpt", "fix", "--yes", "--allow-loss")
+		said, err = c.fixLoss(node, l, allowLossFlag)
 	}
 	if err != nil {
 		return r, err
 	}
-	if !l.crashes { // whoever has stopped it starts it
+	if l.kubelet == kubeletStopped { // whoever has stopped it starts it
 		if err := c.startKubelet(node); err != nil {
 			return r, err
 		}
 	}
-	runs, err := os.ReadFile(c.root(node) + state)
-	if err != nil {
-		return r, err
+	service := c.serviceStateOf(node)
+	if !isActive(service) {
+		return r, fmt.Errorf("the kubelet does not run after\n%s", said)
 	}
 	// The kubelet takes a new pod only after those that run already.
 	taken, err := c.arrive(node)
@@ -236,7 +236,7 @@ func (c *cluster) lose(node string, l loss) (r result, err error) {
 	if why := refused(before, after); free && refusal == "" && why != "" {
 		lost[newcomer] = harm{Text: why}
 	}
-	if still, _ := os.ReadFile(c.root(node) + state); string(still) != string(runs) {
+	if c.serviceStateOf(node) != service {
 		lost["kubelet"] = harm{Text: "the kubelet has ended"}
 	}
 	r = result{kept, fmt.Sprintf("%d running; %s", len(before.held), changes(said))}
@@ -253,6 +253,21 @@ func (c *cluster) lose(node string, l loss) (r result, err error) {
 		r.text += "\n" + refusal + said
 	}
 	return r, c.deletePod(node, newcomer)
+}
+
+// fixLoss runs ckpt fix, and repeats it once if ckpt says that the node has changed. A running kubelet may write a lost
+// file again after ckpt has made its plan, because it still has to remove the entries of a pod that was just deleted.
+func (c *cluster) fixLoss(node string, l loss, flags ...string) (said string, err error) {
+	command := append([]string{"ckpt", "fix", "--yes"}, flags...)
+	said, err = c.output(node, command...)
+	if err == nil || !strings.Contains(err.Error(), "the node has changed since the plan was made") {
+		return said, err
+	}
+	if l.kubelet == kubeletRunning && !isActive(c.serviceStateOf(node)) {
+		return said, fmt.Errorf("the kubelet no longer runs after %w", err)
+	}
+	fmt.Printf("%s, %s: ckpt fix asked to be repeated\n", node, l.name)
+	return c.output(node, command...)
 }
 
 // prepare returns what runs on a node, and whether one more pod can have a CPU to itself.
