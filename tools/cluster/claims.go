@@ -111,6 +111,9 @@ func (d *driverNode) stopDriver() error {
 }
 
 // emptyCheckpoint expects that the driver then prepares a device that is in use, which it has refused before.
+//
+// The warnings are checked before the second pod exists. The kubelet may ask the driver for that pod's device at any time,
+// and the driver would prepare it as soon as its file is empty.
 func (d *driverNode) emptyCheckpoint() error {
 	const first, second = "first", "second"
 	file := d.onNode("var/lib/kubelet/plugins", claimDriver, "claims")
@@ -121,10 +124,8 @@ func (d *driverNode) emptyCheckpoint() error {
 	if err := d.create(claimNode, podWithClaim(first)); err != nil {
 		return err
 	}
-	if err := d.claimSameDevice(second, first); err != nil {
-		return err
-	}
-	if err := errors.Join(d.awaitEvent(second, "is still in use"), d.expectNoWarning()); err != nil {
+	intact, err := os.ReadFile(file)
+	if err != nil {
 		return err
 	}
 	if err := errors.Join(os.WriteFile(file, nil, 0o600), d.expectWarning("claim-checkpoint-corrupt", first)); err != nil {
@@ -133,7 +134,13 @@ func (d *driverNode) emptyCheckpoint() error {
 	if err := errors.Join(os.WriteFile(file, withoutClaims, 0o600), d.expectWarning("claim-forgotten", first)); err != nil {
 		return err
 	}
-	if err := errors.Join(d.resync(second), d.create(claimNode)); err != nil {
+	if err := errors.Join(os.WriteFile(file, intact, 0o600), d.claimSameDevice(second, first)); err != nil {
+		return err
+	}
+	if err := errors.Join(d.awaitEvent(second, "is still in use"), d.expectNoWarning()); err != nil {
+		return err
+	}
+	if err := errors.Join(os.WriteFile(file, withoutClaims, 0o600), d.resync(second), d.create(claimNode)); err != nil {
 		return err
 	}
 	page, _ := d.output(claimNode, "ckpt", "explain")
