@@ -97,7 +97,7 @@ func Migrate(blob []byte, to Target, o Options) (Migration, error) {
 		m.Gaps = append(m.Gaps, migrate.Loss(gap))
 	}
 	if v.State == StateUnsigned && needsChecksum(to, &m) {
-		const reason = "nothing confirms the content, and the target refuses the file without a checksum"
+		const reason = "the source has none, so nothing confirms its content"
 		m.Gaps = append(m.Gaps, migrate.Loss{Path: v.Checksums[0].Field, Reason: reason})
 	}
 	for _, f := range v.Findings {

@@ -125,7 +125,8 @@ func (s *migrateSummary) writeText(p *page.Page) {
 			rows.Add("new checksum", fileanswer.StoredChecksums(&f.result)...)
 		}
 		for _, x := range f.Findings {
-			if !fileanswer.IsAboutReaders(x) {
+			isShownAsGap := x.Code == finding.Unsigned.Code && f.needsChecksum()
+			if !fileanswer.IsAboutReaders(x) && !isShownAsGap {
 				rows.Add("warning", x.Message)
 			}
 		}

@@ -108,6 +108,9 @@ func (o *migrateOptions) explainMissingChecksum(f *migratedFile) {
 	rows := &f.refusalRows
 	rows.Add("cause", answer.Causes...)
 	rows.Add("lost", describeLosses(f.Losses)...)
+	if f.Warning != "" {
+		rows.Add("impact", "with a new checksum for this content, "+f.Warning)
+	}
 	rows.Add("fix", "to repair the file, run on the node: sudo ckpt fix")
 	if pipename.Is(f.File) {
 		rows.Add("or", "to keep your own edit, save the input as a file, and run ckpt fix --reseal on it")

@@ -312,9 +312,10 @@ func (s *sandbox) checkBadNodeStaysBad(line commandLine, r lineResult) {
 	}
 	isForFiles := line.flag == "kind" || line.flag == "policy" || line.value == "1.13"
 	for _, path := range line.paths {
-		alone := commandLine{line.start, line.flag, line.value, []string{path}}
-		if isForFiles || path == "@/folder" && line.flag == "" {
-			alone = commandLine{start: "verify", paths: []string{strings.Replace(path, "@/folder", "@/folder/nodes/lost", 1)}}
+		node := strings.Replace(path, "@/folder", "@/folder/nodes/lost", 1) // the folder has a state file and that node
+		alone := commandLine{line.start, line.flag, line.value, []string{node}}
+		if isForFiles {
+			alone.flag = ""
 		}
 		if slices.Contains(badNodes, path) && r.code == exitGood && s.exitCode(alone.String()) == exitBad {
 			s.t.Errorf("a bad node is called good: %s\n%s", line, r.stdout)

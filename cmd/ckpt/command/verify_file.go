@@ -123,7 +123,8 @@ func (o *console) judgeAll(cmd *cobra.Command, r *input.Reader, paths []string, 
 	status.clearLine()
 	if failure == nil {
 		for f, err := range how.wholeNodes {
-			if failure = err; err != nil {
+			if err != nil {
+				failure = err
 				break
 			}
 			code = assess.Worse(code, f.Outcome(how.strict))

@@ -46,6 +46,9 @@ var restricted = map[string][]string{
 	"/internal/testkit/powercut":  {"internal/testkit"},
 	"/internal/testkit/testchild": {"internal/testkit"},
 
+	// Every other store validates its keys.
+	"/internal/anyname": {"filestore", "internal/host/rewrite"},
+
 	// A kind of file knows no other.
 	"/internal/kubelet/allocation":    {"checkpoint/kubelet", "internal/node/inventory", "internal/testkit"},
 	"/internal/kubelet/cpumanager":    {"checkpoint/kubelet", "internal/testkit"},
@@ -54,7 +57,7 @@ var restricted = map[string][]string{
 	"/internal/kubelet/memorymanager": {"checkpoint/kubelet", "internal/testkit"},
 }
 
-// standalone are the public packages that import nothing else of this module.
+// standalone are the public packages that import nothing else of this module, apart from the marker in internal/anyname.
 var standalone = []string{"checksum", "filestore"}
 
 func isIn(path, dir string) bool { return strings.HasPrefix(path+"/", dir+"/") }
@@ -91,7 +94,7 @@ func importFault(dir, path string) string {
 		return "a pure package does not touch the machine"
 	case !ours:
 		return ""
-	case slices.Contains(standalone, dir):
+	case slices.Contains(standalone, dir) && target != "internal/anyname":
 		return "it stands alone"
 	case groupOf(target) > groupOf(dir):
 		return "that package is in a later group"
