@@ -166,8 +166,9 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 		cmd := unchangedNode.command
 		out.actions = append(out.actions, cmd.check(cmd.releaseFlag()).step().withPodList())
 	}
-	var needsStop bool
-	if out.actions, needsStop = t.againstEarlyStart(out.actions); needsStop {
+	ordered, needsStop := t.againstEarlyStart(out.actions)
+	out.actions = ordered
+	if needsStop {
 		out.stop = []Action{unchangedNode.command.stopUnit()}
 		out.actions = slices.Concat(out.stop, out.actions)
 	}
