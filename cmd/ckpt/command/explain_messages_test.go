@@ -36,6 +36,7 @@ func TestExitOfADriverIsExplained(t *testing.T) {
 		"Error: unable to load checkpoint: the tensor has another shape",
 		"Error: unable to get checkpoint: no such shard",
 		"Error: error creating driver: the database is locked",
+		"Error: unable to sync to checkpoint: the bucket does not answer",
 	} {
 		wantFirstLine(t, earlierLine+line, exitUndecided, "may not come from the kubelet")
 	}
@@ -53,6 +54,9 @@ func TestMissingActuatedRecordIsExplained(t *testing.T) {
 	wantFirstLine(t, missing+nilPointer+stack+"stats.(*Provider).List(...)", exitUndecided, "an error that ckpt does not know")
 	const observed = logHeader + `"Observed a panic" panic="runtime error: invalid memory address or nil pointer dereference"`
 	wantFirstLine(t, observed, exitUndecided, "no known error")
+	inLibrary := prefix + "goroutine 7 [running]:\n" + prefix + "github.com/google/cadvisor/manager.(*containerData).housekeepingTick(...)"
+	wantFirstLine(t, missing+nilPointer+inLibrary, exitUndecided, "an error that ckpt does not know")
+	wantFirstLine(t, missing+observed+"\n"+missing, exitUndecided, "usually harmless")
 	for _, crash := range []string{observed, nilPointer, nilPointer + stack + "kuberuntime.(*kubeGenericRuntimeManager).doPodResizeAction(...)"} {
 		if said := wantFirstLine(t, missing+crash, exitBad, "crashed, possibly because actuated_pods_state"); strings.Contains(said, "harmless") {
 			t.Errorf("explain calls the line before a crash harmless:\n%s", said)

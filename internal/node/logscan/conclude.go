@@ -16,7 +16,11 @@ func (s *scanner) conclude() {
 	for _, f := range all {
 		f.Pods = sorted.Keys(f.newestFor)
 		f.Resolved = s.isResolved(f)
-		mayBeCause := func(other *Finding) bool { return other.isMissingRecord() && other.Newest.mayShareHost(f.Newest) }
+		mayBeCause := func(other *Finding) bool {
+			const maxDistance = 50 // the kubelet logs the missing record just before the resize that crashes
+			distance := f.Newest.Line - other.Newest.Line
+			return other.isMissingRecord() && other.Newest.mayShareHost(f.Newest) && distance > 0 && distance <= maxDistance
+		}
 		if f.isBarePanic && slices.ContainsFunc(all, mayBeCause) {
 			f.Entry = &message.ResizeCrash
 		}

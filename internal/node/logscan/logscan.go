@@ -65,7 +65,7 @@ type Finding struct {
 	isVague bool
 	// isSummary is set if systemd only says that the unit has failed, which any other failure in the text explains.
 	isSummary bool
-	// isBarePanic is set for the dereference of a nil pointer if no stack shows where in Kubernetes that happened.
+	// isBarePanic is set for the dereference of a nil pointer if no stack shows where that happened.
 	isBarePanic bool
 	// isUnordered is set if it is uncertain which occurrence is the newest, because their times cannot be compared.
 	isUnordered bool
@@ -281,7 +281,7 @@ var survivablePanic = message.Entry{ID: "panic", Rank: message.Unknown}
 // error. who is the program that wrote r, and isFatal is set if that program ended with it.
 func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 	f := Finding{Entry: &message.UnknownFailure, Effect: message.Stops, isVague: true}
-	f.isBarePanic = r.hasWords("nilpointerdereference") && !r.hasWords("kubernetespkg")
+	f.isBarePanic = r.hasWords("nilpointerdereference") && !r.hasWords("goroutine")
 	mayBeSupervisor := who != kubectl // such as systemd
 	switch {
 	case mayBeSupervisor && r.saysKubeletExited():

@@ -207,7 +207,7 @@ var NoActuatedRecord = Entry{
 		"The line repeats for a container without requests or limits, and a restart of the kubelet does not end that",
 }
 
-// ResizeCrash also replaces a panic without a stack if the log has [NoActuatedRecord] too.
+// ResizeCrash also replaces a panic without a stack if that closely follows the last [NoActuatedRecord].
 var ResizeCrash = Entry{
 	ID:    "resize-crash",
 	Texts: []Text{"invalid memory address or nil pointer dereference {} doPodResizeAction"},

@@ -211,7 +211,7 @@ var waitingPod = Topic{Title: "A pod waits for its claims or devices", Effect: B
 		creatingDriver + "unable to create fresh checkpoint: {error}", creatingDriver + "unable to update checkpoint: {error}"},
 	Says:  "the DRA driver cannot create or update its own checkpoint: {error}",
 	Cause: "possibly the disk is full or read-only, or the driver may not write to its directory; it is not one of the kubelet's files",
-	Rank:  Wrapper,
+	Rank:  Common,
 }, {
 	ID: "device-held-by-claim",
 	Texts: []Text{"requested device {device} is already allocated to different claim {otherClaim}",
