@@ -124,12 +124,7 @@ func (s *migrateSummary) writeText(p *page.Page) {
 			rows.Add("old checksum", fileanswer.StoredChecksums(&f.source)...)
 			rows.Add("new checksum", fileanswer.StoredChecksums(&f.result)...)
 		}
-		for _, x := range f.Findings {
-			isShownAsGap := x.Code == finding.Unsigned.Code && f.needsChecksum()
-			if !fileanswer.IsAboutReaders(x) && !isShownAsGap {
-				rows.Add("warning", x.Message)
-			}
-		}
+		rows.Add("warning", f.faultsOfSource()...)
 		rows.Add("lost", describeLosses(f.Losses)...)
 		rows.Add("unknown", describeLosses(f.Gaps)...)
 		if len(f.Losses) == 0 { // otherwise the differences repeat the losses
@@ -156,6 +151,17 @@ func (s *migrateSummary) writeText(p *page.Page) {
 	if s.undo != "" {
 		p.Line(page.Span{Text: "To undo this migration, run: " + s.undo})
 	}
+}
+
+// faultsOfSource returns the source's errors and warnings, without those that say what other releases do with it.
+func (f *migratedFile) faultsOfSource() (messages []string) {
+	for _, x := range f.Findings {
+		isShownAsGap := x.Code == finding.Unsigned.Code && f.needsChecksum()
+		if !fileanswer.IsAboutReaders(x) && !isShownAsGap {
+			messages = append(messages, x.Message)
+		}
+	}
+	return messages
 }
 
 // noteOnGate names the feature gate without which the target does not read this kind of file. It returns "" if that gate is

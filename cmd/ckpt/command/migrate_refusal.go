@@ -34,7 +34,11 @@ func (o *migrateOptions) explainRefusal(cmd *cobra.Command, s *migrateSummary) e
 		case f.losesData() && finding.First(f.Findings, finding.HalvesDiffer) != nil:
 			f.refusal = ", because its copies for newer and for older kubelets differ"
 			o.explainFault(cmd, f)
-			f.refusalRows.Add("or", "to use only the copy for newer kubelets, and accept any other loss, add --allow-loss")
+			label := "or"
+			if f.refusalRows == nil {
+				label = "next"
+			}
+			f.refusalRows.Add(label, "to use only the copy for newer kubelets, and accept any other loss, add --allow-loss")
 			f.refusalRows.Add("lost", describeLosses(f.Losses)...)
 		case f.losesData():
 			f.explainLoss()
@@ -67,22 +71,24 @@ func (o *migrateOptions) answerOfVerify(f *migratedFile, release string, search 
 	}
 	file := fileanswer.File{File: judgement.Of(f.old, q)}
 	file.Explanations = output.MaskExplanations(file.Explanations, o.showSecrets)
-	return file.Answer(fileanswer.Question{})
+	return file.Answer(fileanswer.Question{Release: judgement.FixRelease(q.Releases)})
 }
 
-// explainFault words the refusal of a file that is damaged, corrupt or inconsistent. The sentence is about the target release.
-// The steps are those for no release, because they only have to repair the file.
+// explainFault words the refusal of a file that is damaged, corrupt or inconsistent, as ckpt verify does for the target release.
 func (o *migrateOptions) explainFault(cmd *cobra.Command, f *migratedFile) {
-	forTarget := o.answerOfVerify(f, o.to.Release, nil /* search */)
-	answer := o.answerOfVerify(f, "" /* release */, searchWithin(cmd.Context(), o.patience(), kubelet.Hints{}))
-	if len(answer.Fix) == 0 {
-		answer = forTarget
+	if forTarget := o.answerOfVerify(f, o.to.Release, nil /* search */); forTarget.Outcome == assess.Bad {
+		f.refusal = ". It" + forTarget.Sentence
+	}
+	// A repair without a release is preferred, because it leaves the conversion to migrate.
+	search := searchWithin(cmd.Context(), o.patience(), kubelet.Hints{})
+	answer := o.answerOfVerify(f, "" /* release */, search)
+	repairsFile := len(answer.Actions) > 0 && answer.Actions[0].File != ""
+	if !repairsFile && o.to.Release != "" {
+		answer = o.answerOfVerify(f, o.to.Release, search)
 	}
 	if len(answer.Fix) == 0 { // only the conversion shows the fault
+		f.refusalRows.Add("next", answer.Next)
 		return
-	}
-	if forTarget.Outcome == assess.Bad {
-		f.refusal = ". It" + forTarget.Sentence
 	}
 	rows := &f.refusalRows
 	rows.Add("cause", answer.Causes...)
@@ -131,6 +137,7 @@ func (f *migratedFile) explainLoss() {
 	}
 	rows.Add("lost", describeLosses(f.Losses)...)
 	rows.Add("unknown", describeLosses(f.Gaps)...)
+	rows.Add("warning", f.faultsOfSource()...)
 	if f.Warning != "" {
 		rows.Add("impact", "if you accept the loss, "+f.Warning)
 	}
@@ -150,11 +157,16 @@ func stepsAfterLoss(files []*migratedFile) (rows output.Rows) {
 		}
 	}
 	const accept = "to accept the loss, add --allow-loss"
-	if len(gates) == 0 {
+	release := judgement.FixRelease([]string{files[0].Release})
+	switch {
+	case len(gates) > 0:
+		rows.Add("fix", "to keep "+kept+", add "+judgement.GatesFlag(gates)+", and start the kubelet with the same gates")
+	case release != "":
+		rows.Add("fix", "for the steps that prepare a node for this release, run there: sudo ckpt verify --kubelet "+release)
+	default:
 		rows.Add("next", accept)
 		return rows
 	}
-	rows.Add("fix", "to keep "+kept+", add "+judgement.GatesFlag(gates)+", and start the kubelet with the same gates")
 	rows.Add("or", accept)
 	return rows
 }
