@@ -28,34 +28,6 @@ func ReadLayout(opts Options) node.Layout {
 	return r.snap.Layout
 }
 
-// IsSetting reports whether file, a path on this machine, has flags or configuration of a kubelet. It asks each node whose
-// root directory contains the file.
-func IsSetting(file string) bool {
-	s := newSearch(Options{})
-	for root := s.opts.absolutePath(file); root != path.Dir(root); {
-		root = path.Dir(root)
-		opts, isNode := s.nodeAtRoot(root)
-		if !isNode {
-			continue
-		}
-		r := readerThrough(opts.plainFiles(), opts)
-		r.readSource(r.readLaunch())
-		var names []string
-		for _, arg := range r.snap.Args {
-			names = append(names, arg.File)
-		}
-		for _, f := range r.snap.Source.Files() {
-			names = append(names, f.Name)
-		}
-		for _, name := range names {
-			if resolved, err := r.files.root.Resolve(name); err == nil && rewrite.IsSameFile(resolved, file) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // readLaunch finds out how the node would start its kubelet next, and returns that command line. It also sets the
 // snapshot's Layout, Dir, Name and Kubelet, and adds gaps for what stays unknown. If the caller has given flags in
 // Options.Flags, they replace those of the node.

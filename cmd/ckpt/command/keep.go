@@ -14,17 +14,25 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/sniff"
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
+	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
+
+// endsLikeCopy matches the end of the name of a state file or of its copy. It is not enough that a name contains that of a state
+// file, because an answer may be called cpu_manager_state.prom.
+var endsLikeCopy = lazyregexp.New(`(?i)(_state|_checkpoint|bak|backup|old|orig|copy|save|saved|broken|corrupt|[~)\d])$`)
 
 // whyToKeep says what file is, if --write must not replace it. It returns "" for any other file. paths are the arguments of
 // the command.
-//
-// A name that only contains that of a state file proves nothing, because an answer may be called cpu_manager_state.prom.
 func whyToKeep(cmd *cobra.Command, paths []string, file string) string {
 	name := filepath.Base(file)
 	switch {
-	case slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool { return filepath.Base(f.Name) == name }):
-		return "a state file of the kubelet"
+	case kubelet.KindOfName(name) != "" && endsLikeCopy().MatchString(name):
+		return "a state file of the kubelet, or a copy of one"
+	case dradriver.DriverAt(file) != "":
+		return "the checkpoint of another program"
 	case strings.Contains(name, rewrite.BackupMark):
 		return "a backup"
 	case name == rewrite.Log, name == rewrite.Pending:
@@ -40,10 +48,8 @@ func whyToKeep(cmd *cobra.Command, paths []string, file string) string {
 	fileType := sniff.Guess(blob)
 	// An answer may quote a piece of a state file, but neither starts with that piece nor has a whole file in it.
 	isDamagedCopy := judged.Pasted != nil || (judged.Readable != nil && fileType == sniff.JSON)
-	isTruncated := judged.Verdict.Damage != nil && judged.Verdict.Damage.Reason == kubelet.DamageTruncated
-	isIllegible := err != nil || isTruncated || slices.Contains([]sniff.Kind{sniff.NULs, sniff.LeadingNULs, sniff.Binary}, fileType)
 	switch {
-	case judged.Verdict.Kind != kubelet.Unknown, isDamagedCopy, kubelet.KindOfName(name) != "" && isIllegible:
+	case judged.Verdict.Kind != kubelet.Unknown, isDamagedCopy:
 		return "a copy of a state file"
 	case judged.Driver != nil, judged.IsProgramState:
 		return "the checkpoint of another program"
@@ -51,8 +57,10 @@ func whyToKeep(cmd *cobra.Command, paths []string, file string) string {
 		return "an archive or a compressed file"
 	case slices.ContainsFunc(rewrite.ParseLog(blob), func(e rewrite.Entry) bool { return !e.Time.IsZero() && len(e.Files) > 0 }):
 		return "a record of ckpt fix"
-	case finding.First(judged.Verdict.Findings, finding.KubeletConfig) != nil, host.IsSetting(file):
-		return "a part of the kubelet's configuration"
+	case finding.First(judged.Verdict.Findings, finding.KubeletConfig) != nil:
+		return "a configuration of the kubelet"
+	case host.IsUsedByKubelet(file):
+		return "used by the kubelet of its node"
 	case isInput(cmd, paths, file):
 		return "an input of this command"
 	}
@@ -63,8 +71,19 @@ func whyToKeep(cmd *cobra.Command, paths []string, file string) string {
 func isInput(cmd *cobra.Command, paths []string, file string) bool {
 	root, _ := cmd.Flags().GetString("root")
 	configDir, _ := cmd.Flags().GetString("config-dir")
-	names := slices.DeleteFunc(append(inputs(cmd, paths), configDir), func(name string) bool { return name == "" })
-	for _, root := range []string{"", root} { // a path may be given with or without the root
+	flags, _ := cmd.Flags().GetString("kubelet-flags")
+	line, _ := config.ParseLine(flags) // the check itself reports an error
+	names := append(inputs(cmd, paths), configDir, line.Config, line.DropInDir)
+	names = slices.DeleteFunc(names, func(name string) bool { return name == "" })
+	if slices.ContainsFunc(names, pipename.IsStdin) && rewrite.IsSameFile("/dev/stdin", file) {
+		return true
+	}
+	// A name may be meant on this machine, below --root, or below a node among the paths.
+	roots := []string{"", root}
+	for _, node := range host.WithNodesBelow(host.Options{Root: root}, paths).Nodes {
+		roots = append(roots, node.Root)
+	}
+	for _, root := range roots {
 		reader := host.NewFileReader(root, nil /* pipes */)
 		for _, name := range names {
 			for item := range reader.Expand([]string{name}) {

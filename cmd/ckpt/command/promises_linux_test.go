@@ -32,9 +32,9 @@ var (
 var (
 	preciousOutputs = []string{
 		"@/good/var/lib/kubelet/cpu_manager_state", "@/good/var/lib/kubelet/" + fakenode.DeviceFile, "@/lost/var/lib/kubelet/cpu_manager_state",
-		"@/moved/data/kubelet/cpu_manager_state", "@/files/copy.json", "@/cut.bak", "@/cpu_manager_state.zeros", "@/link", "@/good.tar.gz",
+		"@/moved/data/kubelet/cpu_manager_state", "@/files/copy.json", "@/cut.bak", "@/cpu_manager_state.orig", "@/link", "@/good.tar.gz",
 		"@/good/var/lib/kubelet/" + backupInSandbox, "@/good/var/lib/kubelet/ckpt-fix.log", "@/log.copy",
-		"@/good/var/lib/kubelet/config.yaml", "@/config.copy", "@/moved/" + unitDropIn,
+		"@/good/var/lib/kubelet/config.yaml", "@/config.copy", "@/moved/" + unitDropIn, "@/moved/" + kubeletUnit,
 	}
 	ordinaryOutputs = []string{"@/answer.txt", "@/cpu_manager_state.prom", "@/good/answer.txt", "@/new"}
 )
@@ -102,7 +102,7 @@ func writeSandbox(t *testing.T, dir string) {
 	_, machine, _ := runCkpt("debug", "machine", "--root", dir+"/good", "-o", "json")
 	for name, content := range map[string]string{
 		"files/copy.json": string(good.Files[cpu]), "folder/" + cpu: string(good.Files[cpu]), "edited.json": string(edited.Files[memory]),
-		"cut.bak": string(good.Files[cpu][:100]), "cpu_manager_state.zeros": "\x00\x00\x00\x00", "log.copy": log, "config.copy": string(config),
+		"cut.bak": string(good.Files[cpu][:100]), "cpu_manager_state.orig": "\x00\x00\x00\x00", "log.copy": log, "config.copy": string(config),
 		"machine.json": machine, "containers.json": `{"containers":[]}`, "pods.json": `{"kind":"List","items":[]}`, "empty/.keep": "",
 		"answer.txt": "old", "cpu_manager_state.prom": "old", "good/answer.txt": "old",
 	} {

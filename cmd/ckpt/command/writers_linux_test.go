@@ -1,6 +1,7 @@
 package command
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -125,12 +126,13 @@ func TestWriteReplacesItsOwnAnswer(t *testing.T) {
 func TestWriteRefusesItsInputs(t *testing.T) {
 	node, _ := filepath.Abs(exampleNode)
 	t.Chdir(t.TempDir())
-	if err := os.MkdirAll("host/conf.d", 0o755); err != nil {
+	if err := errors.Join(os.MkdirAll("host/conf.d", 0o755), os.MkdirAll("host/var/lib/kubelet", 0o755)); err != nil {
 		t.Fatal(err)
 	}
 	for _, line := range []string{
 		"host/conf.d/in", "host/conf.d", "--root host /conf.d/in", "--pods host/conf.d/in " + node, "--machine host/conf.d/in " + node,
 		"--config host/conf.d/../conf.d/in " + node, "--config-dir host/conf.d " + node, "--containers host/conf.d/in " + node,
+		"--config /conf.d/in host", "--kubelet-flags=--config=/conf.d/in host",
 	} {
 		setContent(t, "host/conf.d/in", "text")
 		says(t, "verify --write ./host/conf.d/in "+line, exitUsage, "is an input of this command")
