@@ -141,7 +141,7 @@ func (f *migratedFile) explainLoss() {
 	if f.Warning != "" {
 		rows.Add("impact", "if you accept the loss, "+f.Warning)
 	}
-	rows.Add("note", f.Info)
+	rows.Add("note", f.Info, f.noteOnGate())
 }
 
 // stepsAfterLoss says how to go on with files that would lose data. Feature gates that avoid the loss come first.
