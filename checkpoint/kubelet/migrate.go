@@ -122,10 +122,12 @@ func Migrate(blob []byte, to Target, o Options) (Migration, error) {
 // target without a release stands for all releases that write its format.
 func needsChecksum(to Target, m *Migration) bool {
 	releases := []string{m.Release}
-	k := kindNamed(m.Kind)
-	for _, w := range k.kubelets() {
-		if writes, _, _ := k.example(w); to.Release == "" && writes == m.To {
-			releases = append(releases, w.Release.String())
+	if to.Release == "" {
+		k := kindNamed(m.Kind)
+		for _, w := range k.kubelets() {
+			if writes, _, _ := k.example(w); writes == m.To {
+				releases = append(releases, w.Release.String())
+			}
 		}
 	}
 	return slices.ContainsFunc(m.Source.Kubelets, func(a Answer) bool {

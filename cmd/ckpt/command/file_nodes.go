@@ -35,7 +35,7 @@ type fileNodes struct {
 	where host.Options
 	snap  *node.Snapshot
 	wait  podWait
-	// worst has the worst outcome of the files that were assessed on each node, by keyOf.
+	// worst has the worst outcome of the files that were assessed on each node. Its keys come from realDirOf.
 	worst map[string]assess.Outcome
 	// skippedNode is set once a flag has kept a file from being judged with its node.
 	skippedNode bool
@@ -123,12 +123,13 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	if n.worst == nil {
 		n.worst = map[string]assess.Outcome{}
 	}
-	n.worst[keyOf(n.snap)] = assess.Worse(n.worst[keyOf(n.snap)], result.Outcome)
+	dir := realDirOf(n.snap)
+	n.worst[dir] = assess.Worse(n.worst[dir], result.Outcome)
 	return result, nil
 }
 
-// keyOf identifies a node, by whichever path it was reached.
-func keyOf(snap *node.Snapshot) string {
+// realDirOf returns the absolute path of a node's kubelet directory, without links. It is the same however the user named the node.
+func realDirOf(snap *node.Snapshot) string {
 	dir, _ := new(input.Reader).Resolve(snap.HostDir)
 	dir, _ = filepath.Abs(cmp.Or(dir, snap.HostDir))
 	return dir
@@ -161,7 +162,7 @@ func (n *fileNodes) notGood(found host.SingleFiles) iter.Seq2[report.File, error
 			outcome := f.Outcome(o.strict)
 			// A copy of only the kubelet's directory has no machine, so it is normal that its outcome is unknown.
 			isGoodEnough := outcome == assess.Good || (place.Bare && outcome == assess.Unknown)
-			if err == nil && (isGoodEnough || n.worst[keyOf(f.OnNode.Snapshot)] == outcome) {
+			if err == nil && (isGoodEnough || n.worst[realDirOf(f.OnNode.Snapshot)] == outcome) {
 				continue
 			}
 			if !isUsageError(err) { // the outcome is unknown, and the node's own check says why

@@ -185,7 +185,7 @@ func TestFileOfAnyNameIsRepaired(t *testing.T) {
 		says(t, "migrate --kubelet 1.37 --in-place "+name, exitGood)
 		says(t, "fix --undo --yes "+name, exitGood)
 		says(t, "fix --undo --yes "+name, exitGood)
-		if got := string(readAll(t, openFile(t, name))); got != corrupt {
+		if got := contentOf(t, name); got != corrupt {
 			t.Errorf("after two undos, %s contains %s", name, got)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // migrateOptions are the flags of ckpt migrate.
@@ -127,8 +127,10 @@ func (o *migrateOptions) parseTarget(cmd *cobra.Command) (err error) {
 	return nil
 }
 
+var versionSyntax = lazyregexp.New(`^[vV]\d+$`)
+
 // isVersion reports whether text is a format without its kind, such as "v3".
-func isVersion(text string) bool { return regexp.MustCompile(`^[vV]\d+$`).MatchString(text) }
+func isVersion(text string) bool { return versionSyntax().MatchString(text) }
 
 // writableFormats returns the formats that some release writes.
 func writableFormats() (ids []string) {

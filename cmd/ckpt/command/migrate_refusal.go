@@ -32,14 +32,7 @@ func (o *migrateOptions) explainRefusal(cmd *cobra.Command, s *migrateSummary) e
 		case f.needsChecksum():
 			o.explainMissingChecksum(f)
 		case f.losesData() && finding.First(f.Findings, finding.HalvesDiffer) != nil:
-			f.refusal = ", because its copies for newer and for older kubelets differ"
-			o.explainFault(cmd, f)
-			label := "or"
-			if f.refusalRows == nil {
-				label = "next"
-			}
-			f.refusalRows.Add(label, "to use only the copy for newer kubelets, and accept any other loss, add --allow-loss")
-			f.refusalRows.Add("lost", describeLosses(f.Losses)...)
+			o.explainDifferentHalves(cmd, f)
 		case f.losesData():
 			f.explainLoss()
 			lossy = append(lossy, f)
@@ -103,6 +96,17 @@ func (o *migrateOptions) explainFault(cmd *cobra.Command, f *migratedFile) {
 		rows.Add("then", answer.Fix[1:]...)
 	}
 	rows.Add("or", answer.KeepEdit)
+}
+
+func (o *migrateOptions) explainDifferentHalves(cmd *cobra.Command, f *migratedFile) {
+	f.refusal = ", because its copies for newer and for older kubelets differ"
+	o.explainFault(cmd, f)
+	label := "or"
+	if f.refusalRows == nil {
+		label = "next"
+	}
+	f.refusalRows.Add(label, "to use only the copy for newer kubelets, and accept any other loss, add --allow-loss")
+	f.refusalRows.Add("lost", describeLosses(f.Losses)...)
 }
 
 func (o *migrateOptions) explainMissingChecksum(f *migratedFile) {

@@ -15,7 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/testchild"
 )
 
-const validMemoryFile = "../../../examples/valid/memory_manager_state"
+const validMemoryFile = examplesDir + "valid/memory_manager_state"
 
 func childCkpt(t *testing.T, args ...string) *exec.Cmd {
 	cmd, err := testchild.Command(childRole, args...)
@@ -52,7 +52,7 @@ func TestFailedWriteLeavesTheOldFileOrNone(t *testing.T) {
 		if limited.ProcessState.ExitCode() != exitUndecided || !strings.Contains(string(out), "file too large") {
 			t.Errorf("%s: %v: %s", line, limited.ProcessState, out)
 		}
-		if names, old := namesIn(t, dir), readAll(t, openFile(t, dir+"/old")); len(names) != 1 || string(old) != "old" {
+		if names, old := namesIn(t, dir), contentOf(t, dir+"/old"); len(names) != 1 || old != "old" {
 			t.Errorf("%s leaves the files %q, and old contains %q", line, names, old)
 		}
 	}
@@ -77,7 +77,7 @@ func TestOutputOfAnyNameGoesThroughTheStore(t *testing.T) {
 			if strings.HasPrefix(name, ".") {
 				t.Fatalf("%s is left over", name)
 			}
-			kept[string(readAll(t, openFile(t, dir+"/"+name)))] = true
+			kept[contentOf(t, dir+"/"+name)] = true
 			os.Remove(dir + "/" + name)
 		}
 		for i, release := range releases {
@@ -107,7 +107,7 @@ func TestOutputOfUserWithCapability(t *testing.T) {
 // An answer can quote a state file, and can have a similar name. A later run must still replace it.
 func TestWriteReplacesItsOwnAnswer(t *testing.T) {
 	dir := t.TempDir()
-	valid := string(readAll(t, openFile(t, validMemoryFile)))
+	valid := contentOf(t, validMemoryFile)
 	setContent(t, dir+"/syntax", strings.Replace(valid, `"machineState":`, `"machineState"`, 1))
 	for _, form := range []string{"text", "json", "jsonl", "tsv", "prom", "npd"} {
 		for _, paths := range [][]string{{validMemoryFile}, {dir + "/syntax"}, {dir + "/syntax", validMemoryFile}, {exampleNode}} {

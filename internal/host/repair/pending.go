@@ -11,11 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
-// pendingFile exists next to the state files from just before ckpt stops the kubelet until the kubelet is up again. It distinguishes
-// a kubelet that ckpt has stopped from one that an operator wants stopped.
-const pendingFile = rewrite.Pending
-
-// pending is the content of pendingFile. It records that ckpt fix still has to start the kubelet.
+// pending is the content of rewrite.Pending. It records that ckpt fix still has to start the kubelet.
 type pending struct {
 	// LastReady is when a kubelet last came up. If that time has changed, someone else has started the kubelet since, and ckpt no
 	// longer has to.
@@ -49,7 +45,7 @@ func (p *pending) isWrittenUndo(dir *rewrite.Dir, only rewrite.Selection) bool {
 // again. It returns nil if there is no valid record, or if a kubelet has come up since the record was written.
 func readPending(kubelet rewrite.Kubelet) *pending {
 	stateDir := &input.Reader{Root: kubelet.Dir}
-	file, err := stateDir.ReadFile(pendingFile, nil)
+	file, err := stateDir.ReadFile(rewrite.Pending, nil)
 	if err != nil {
 		return nil
 	}
@@ -102,7 +98,7 @@ func (j *Job) storePending(record pending) error {
 	}
 	store, err := filestore.Open(filestore.OS{}, j.kubelet().Dir)
 	if err == nil {
-		err = store.Write(pendingFile, blob)
+		err = store.Write(rewrite.Pending, blob)
 	}
 	if err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
@@ -113,6 +109,6 @@ func (j *Job) storePending(record pending) error {
 // clearPending deletes the file that tells the next run of ckpt fix to start the kubelet. It ignores failures.
 func (j *Job) clearPending() {
 	if store, err := filestore.Open(filestore.OS{}, j.kubelet().Dir); err == nil {
-		_ = store.Delete(pendingFile) // a leftover file is ignored once the kubelet has started again
+		_ = store.Delete(rewrite.Pending) // a leftover file is ignored once the kubelet has started again
 	}
 }

@@ -162,7 +162,7 @@ func TestOutcomes(t *testing.T) {
 		{"a file cannot be replaced", Running, Running, "missing", blocked(stateFiles[1]), false, "nothing was changed"},
 		{"the log cannot be replaced", Running, Running, "bad", blocked(rewrite.Log), false, "nothing was changed"},
 		{"a panic", Running, Restarting, "bad", replans(func(*Plan) { panic("oops") }), false, "a bug in ckpt"},
-		{"the disk takes no write", Running, Running, "bad", blocked(pendingFile), false, "nothing was changed"},
+		{"the disk takes no write", Running, Running, "bad", blocked(rewrite.Pending), false, "nothing was changed"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -34,7 +34,8 @@ import (
 // Log is the file beside the state files that lists what was replaced.
 const Log = "ckpt-fix.log"
 
-// Pending is the file beside the state files that says that ckpt fix still has to start the kubelet.
+// Pending exists next to the state files from just before ckpt stops the kubelet until the kubelet is up again. It distinguishes
+// a kubelet that ckpt has stopped from one that an operator wants stopped.
 const Pending = "ckpt-fix.pending"
 
 // ReasonUndo is the Why of a change that takes an earlier one back.

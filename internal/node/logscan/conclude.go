@@ -16,12 +16,7 @@ func (s *scanner) conclude() {
 	for _, f := range all {
 		f.Pods = sorted.Keys(f.newestFor)
 		f.Resolved = s.isResolved(f)
-		mayBeCause := func(other *Finding) bool {
-			const maxDistance = 50 // the kubelet logs the missing record just before the resize that crashes
-			distance := f.Newest.Line - other.Newest.Line
-			return other.isMissingRecord() && other.Newest.mayShareHost(f.Newest) && distance > 0 && distance <= maxDistance
-		}
-		if f.isBarePanic && slices.ContainsFunc(all, mayBeCause) {
+		if f.isBarePanic && slices.ContainsFunc(all, f.followsMissingRecord) {
 			f.Entry = &message.ResizeCrash
 		}
 	}
@@ -56,6 +51,12 @@ func (s *scanner) conclude() {
 }
 
 func (f *Finding) isMissingRecord() bool { return f.Entry.ID == message.NoActuatedRecord.ID }
+
+func (f *Finding) followsMissingRecord(other *Finding) bool {
+	const maxLines = 50 // the kubelet logs the missing record just before the resize that crashes
+	lines := f.Newest.Line - other.Newest.Line
+	return other.isMissingRecord() && other.Newest.mayShareHost(f.Newest) && lines > 0 && lines <= maxLines
+}
 
 // newestFirst returns the findings, the newest first. It sorts by line before it sorts by time, so that findings
 // without comparable times still get a fixed order.
