@@ -26,9 +26,10 @@ import (
 // A nil map and an empty map have different checksums. Sealed keeps them apart, so [Version.Decode] and the up and down functions can
 // get nil maps from this version.
 //
-// The tag omitempty leaves both out of the JSON, and the old release accepts only one of the two checksums. Sealed reads both. When it
-// writes, it counts the omitted maps as empty if one of them is empty in the value, and otherwise as nil. To get the right form for
-// every value, set it in sum. That function is called on a copy of the value, before each checksum is computed:
+// The tag omitempty leaves both out of the JSON, and the old release accepts only one of the two checksums. Sealed reads both, but
+// has to guess which one to write. If your value has such a map that is empty and not nil, Sealed treats all omitted maps as empty.
+// Otherwise it treats them as nil. To avoid the guess, set the form in sum. That function is called on a copy of the value, before
+// each checksum is computed:
 //
 //	func(c *V1) *checksum.Checksum {
 //		if len(c.Devices) == 0 {

@@ -135,13 +135,13 @@ func realDirOf(snap *node.Snapshot) string {
 	return dir
 }
 
-// notGood assesses the nodes that the files came from, and yields an answer for each that is not good. A node's files cannot
-// answer for it: one may be missing, or the flags may have them judged alone. A node is left out if the answers for its files
-// already had its outcome.
+// notGood assesses each node in found as a whole, and yields the answers that are not good. Good files do not prove a good node,
+// because a file may be missing, or may have been judged without its node. A node is left out if the answer for one of its files
+// has already shown the same outcome.
 func (n *fileNodes) notGood(found host.SingleFiles) iter.Seq2[report.File, error] {
 	return func(yield func(report.File, error) bool) {
 		places := found.Nodes
-		if !n.o.flagsRuleOutNode() { // with such flags, a kubelet's directory stands only for its files
+		if !n.o.flagsRuleOutNode() { // otherwise the user asks only about the files in a kubelet's directory
 			places = slices.Concat(places, found.KubeletDirs)
 		}
 		if len(places) == 0 {
@@ -165,7 +165,7 @@ func (n *fileNodes) notGood(found host.SingleFiles) iter.Seq2[report.File, error
 			if err == nil && (isGoodEnough || n.worst[realDirOf(f.OnNode.Snapshot)] == outcome) {
 				continue
 			}
-			if !isUsageError(err) { // the outcome is unknown, and the node's own check says why
+			if !isUsageError(err) { // f then says that the node must be checked on its own
 				err = nil
 			}
 			if !yield(f, err) {

@@ -20,12 +20,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
-// endsLikeCopy matches the end of the name of a state file or of its copy. It is not enough that a name contains that of a state
-// file, because an answer may be called cpu_manager_state.prom.
+// endsLikeCopy matches names such as cpu_manager_state and cpu_manager_state.bak. It does not match cpu_manager_state.prom, which is
+// a likely name for an answer.
 var endsLikeCopy = lazyregexp.New(`(?i)(_state|_checkpoint|bak|backup|old|orig|copy|save|saved|broken|corrupt|[~)\d])$`)
 
-// whyToKeep says what file is, if --write must not replace it. It returns "" for any other file. paths are the arguments of
-// the command.
+// whyToKeep returns the reason why --write must not replace file, such as "a backup". It returns "" if the file may be replaced.
+// paths are the arguments of the command.
 func whyToKeep(cmd *cobra.Command, paths []string, file string) string {
 	name := filepath.Base(file)
 	switch {
@@ -46,7 +46,7 @@ func whyToKeep(cmd *cobra.Command, paths []string, file string) string {
 	blob := content.Bytes // only the start of a very large file
 	judged := judgement.Of(blob, judgement.Question{})
 	fileType := sniff.Guess(blob)
-	// An answer may quote a piece of a state file, but neither starts with that piece nor has a whole file in it.
+	// An earlier answer may quote a piece of a state file. So a piece counts as a copy only if the file starts like JSON.
 	isDamagedCopy := judged.Pasted != nil || (judged.Readable != nil && fileType == sniff.JSON)
 	switch {
 	case judged.Verdict.Kind != kubelet.Unknown, isDamagedCopy:

@@ -17,8 +17,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// explainRefusal records in s why its files may not be written, and what to do. It returns the command's error, which is nil
-// if there is nothing to add. JSON has no field for the steps, so the error has them then.
+// explainRefusal records in s why its files may not be written, and what to do. It returns the command's error, which
+// may be nil. With --json, that error includes the steps, because the JSON has no field for them.
 func (o *migrateOptions) explainRefusal(cmd *cobra.Command, s *migrateSummary) error {
 	var lossy []*migratedFile
 	for _, f := range s.Files {
@@ -72,14 +72,14 @@ func (o *migrateOptions) explainFault(cmd *cobra.Command, f *migratedFile) {
 	if forTarget := o.answerOfVerify(f, o.to.Release, nil /* search */); forTarget.Outcome == assess.Bad {
 		f.refusal = ". It" + forTarget.Sentence
 	}
-	// A repair without a release is preferred, because it leaves the conversion to migrate.
+	// A plain ckpt fix FILE is the best step, because it only repairs the file. Without that step, ask for the target release.
 	search := searchWithin(cmd.Context(), o.patience(), kubelet.Hints{})
 	answer := o.answerOfVerify(f, "" /* release */, search)
 	repairsFile := len(answer.Actions) > 0 && answer.Actions[0].File != ""
 	if !repairsFile && o.to.Release != "" {
 		answer = o.answerOfVerify(f, o.to.Release, search)
 	}
-	if len(answer.Fix) == 0 { // only the conversion shows the fault
+	if len(answer.Fix) == 0 { // verify sees nothing to repair
 		f.refusalRows.Add("next", answer.Next)
 		return
 	}
@@ -127,7 +127,7 @@ func (o *migrateOptions) explainMissingChecksum(f *migratedFile) {
 	} else {
 		rows.Add("or", remedy.ToKeepEdit+"ckpt fix --reseal "+termtext.ShellPath(o.source.shown(f.File)))
 	}
-	rows.Add("or", "to give the content a checksum as it is, add --allow-loss")
+	rows.Add("or", "to accept the content as it is, add --allow-loss")
 }
 
 func (f *migratedFile) explainLoss() {
@@ -166,7 +166,7 @@ func stepsAfterLoss(files []*migratedFile) (rows output.Rows) {
 	case len(gates) > 0:
 		rows.Add("fix", "to keep "+kept+", add "+judgement.GatesFlag(gates)+", and start the kubelet with the same gates")
 	case release != "":
-		rows.Add("fix", "for the steps that prepare a node for this release, run there: sudo ckpt verify --kubelet "+release)
+		rows.Add("fix", "to see how to prepare a node for this release, run on that node: sudo ckpt verify --kubelet "+release)
 	default:
 		rows.Add("next", accept)
 		return rows

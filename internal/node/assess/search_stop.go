@@ -12,9 +12,8 @@ import (
 // systemd restarts a failing kubelet by itself, so the kubelet may start before the operator has taken all steps. This file
 // judges the node after each step.
 
-// againstEarlyStart is for a failing kubelet that could start between two of the actions of the plan t, at a risk that the later
-// actions remove. needsStop tells the caller to put a stop of the kubelet first. Talos cannot stop its kubelet, so there the
-// actions are reordered instead.
+// againstEarlyStart keeps a failing kubelet from starting between two actions of the plan t, if that start could harm pods. Normally
+// it sets needsStop, and the caller puts a stop of the kubelet first. Talos cannot stop its kubelet, so there it reorders the actions.
 func (t *trial) againstEarlyStart(actions []Action) (ordered []Action, needsStop bool) {
 	if !t.search.mayRestartByItself() || t.firstRiskyStart(actions) == never {
 		return actions, false
