@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
+
+	"github.com/kubeckpt/ckpt/internal/storemark"
 )
 
 // Write sets the value of key, even if the old value cannot be read. It waits up to one minute for other changes of the key to
@@ -90,6 +92,9 @@ func (s *Store) lockKey(ctx context.Context, key string) (unlock func(), err err
 	ctx, cancel := withPatience(ctx)
 	defer cancel()
 	unlockKey, err := s.Lock(ctx, key)
+	if _, optional := s.id.(storemark.HasOptionalLocks); optional && errors.Is(err, errNoLocks) {
+		return func() {}, nil
+	}
 	if err != nil {
 		return nil, err
 	}

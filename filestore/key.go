@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/anyname"
+	"github.com/kubeckpt/ckpt/internal/storemark"
 )
 
 // maxKey is the kubelet's limit. It leaves room for a name like .KEY.tmp in the usual
@@ -28,7 +28,7 @@ func ValidateKey(key string) error {
 }
 
 func (s *Store) validateKey(key string) error {
-	if _, takesAnyName := s.id.(anyname.FS); takesAnyName {
+	if _, takesAnyName := s.id.(storemark.HasAnyName); takesAnyName {
 		return nil
 	}
 	return ValidateKey(key)

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 	"unicode"
 )
@@ -102,35 +103,78 @@ func (s *Store) poll(ctx context.Context, path string, try func() (bool, error))
 	}
 }
 
+var errNoLocks = errors.New("the file system does not support locks")
+
 // tryLock returns the locked file, or nil if another process has it.
 func (s *Store) tryLock(path string) (File, error) {
-	// Opening it for reading is enough for a lock, and works without owning the file.
-	f, err := s.fs.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o644)
+	f, how, err := s.openLockFile(path)
 	if errors.Is(err, fs.ErrNotExist) { // somebody has removed the directory
 		var d File
 		d, err = s.openDir()
 		if err == nil {
 			closeQuietly(d)
-			f, err = s.fs.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o644)
+			f, how, err = s.openLockFile(path)
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
 	_ = s.fs.Chmod(path, 0o644) // overrides the umask; fails harmlessly if another user created the file
-	fd, ok := fileDescriptor(f)
-	if !ok {
-		return s.lockInMemory(f)
-	}
-	ok, err = flock(fd)
-	if ok && s.isAt(f, path) {
+
+	locked, err := s.lockOpenFile(f, path)
+	if locked {
 		return f, nil
 	}
+	if err != nil && how == created { // a file that was already there may be another process's lock
+		s.unlock(f, path)
+		return nil, err
+	}
 	closeQuietly(f)
-	if err != nil {
-		err = &fs.PathError{Op: "lock", Path: path, Err: err}
+	if how == readOnly && errors.Is(err, syscall.EBADF) {
+		return nil, nil // on NFSv4, another user's file counts as locked until it is removed
 	}
 	return nil, err
+}
+
+// An opening says how a lock file was opened.
+type opening int
+
+const (
+	created  opening = iota // this call made the file, and opened it for writing
+	writable                // the file was already there
+	readOnly                // the file was already there, and cannot be written
+)
+
+// openLockFile opens the file for writing if it can, because NFSv4 grants an exclusive lock only then. Other file systems also lock
+// another user's file, which can only be read.
+func (s *Store) openLockFile(path string) (File, opening, error) {
+	f, err := s.fs.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
+	if !errors.Is(err, fs.ErrExist) && !errors.Is(err, fs.ErrPermission) {
+		return f, created, err
+	}
+	// The holder may remove the file at any moment, so these calls also have O_CREATE.
+	if f, err := s.fs.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644); err == nil {
+		return f, writable, nil
+	}
+	f, err = s.fs.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o644)
+	return f, readOnly, err
+}
+
+// lockOpenFile reports whether it has locked f while f was still at path.
+func (s *Store) lockOpenFile(f File, path string) (bool, error) {
+	fd, ok := fileDescriptor(f)
+	if !ok {
+		err := s.checkInMemory(f)
+		return err == nil, err
+	}
+	locked, err := flock(fd)
+	if errors.Is(err, syscall.ENOLCK) || errors.Is(err, errors.ErrUnsupported) {
+		err = fmt.Errorf("%w: %w", errNoLocks, err)
+	}
+	if err != nil {
+		return false, &fs.PathError{Op: "lock", Path: path, Err: err}
+	}
+	return locked && s.isAt(f, path), nil
 }
 
 // unlock also removes the lock file. A process that has opened it meanwhile finds that it

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"runtime"
+	"syscall"
 )
 
 // This file has what Update and Delete can still do on a disk that has no room for a lock file. Where that is
@@ -24,7 +26,11 @@ func isRemovalRequest(err error) bool {
 
 // updateWithoutLockFile is Update on a full disk. It can keep the value or grant a removalRequest, but cannot write.
 func (s *Store) updateWithoutLockFile(ctx context.Context, key string, change func(old []byte) ([]byte, error), noLockFile error) error {
-	unlock, err := s.lockValue(ctx, key)
+	unlock, err := s.lockValue(ctx, key, s.fs.Open)
+	if errors.Is(err, syscall.EBADF) {
+		// NFSv4 needs a file that is open for writing. That comes second, because an overlay would need room for a copy of the file.
+		unlock, err = s.lockValue(ctx, key, func(path string) (File, error) { return s.fs.OpenFile(path, os.O_RDWR, 0) })
+	}
 	if err != nil {
 		return wrapInOpError(err, "update", key)
 	}
@@ -59,11 +65,11 @@ func (s *Store) canLockValue(key string) bool {
 
 // lockValue locks the file of key itself, if it exists. This excludes all other callers in this process. It excludes other processes
 // only if they have no lock file either, so the caller must not write the value.
-func (s *Store) lockValue(ctx context.Context, key string) (unlock func(), err error) {
+func (s *Store) lockValue(ctx context.Context, key string, open func(path string) (File, error)) (unlock func(), err error) {
 	ctx, cancel := withPatience(ctx)
 	defer cancel()
 	path := s.Path(key)
-	f, err := s.fs.Open(path)
+	f, err := open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return s.lockInProcess(ctx, s.helperPath(key, "lck"))
 	}

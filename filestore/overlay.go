@@ -10,18 +10,14 @@ import (
 // An overlay, such as afero.CopyOnWriteFs, shows a directory of the operating system, but keeps
 // new files elsewhere and cannot remove the files below them.
 
-// lockInMemory is tryLock for a lock file without a descriptor. If the file is in memory, no other
-// process sees it or the values, so the lock within this process is enough.
-func (s *Store) lockInMemory(f File) (File, error) {
+// checkInMemory returns an error unless a lock file without a descriptor is in memory. No other process sees such a file or the
+// values, so the lock within this process is enough.
+func (s *Store) checkInMemory(f File) error {
 	info, err := f.Stat()
 	if err == nil && os.SameFile(info, info) { // true only for a file of the operating system
-		err = fmt.Errorf("file system %T hides the descriptors of its files, which are needed for locking", s.id)
+		return fmt.Errorf("file system %T hides the descriptors of its files, which are needed for locking", s.id)
 	}
-	if err != nil {
-		closeQuietly(f)
-		return nil, err
-	}
-	return f, nil
+	return err
 }
 
 // checkGone returns an error if a file is still there after its removal.

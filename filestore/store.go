@@ -16,8 +16,8 @@
 // Changes of the same key wait for each other, even across processes. Changes of different keys run concurrently. Readers never
 // wait.
 //
-// These guarantees require a file system on which rename is atomic and fsync reaches the disk, such as ext4 or xfs.
-// [docs/durability.md] has the details, and describes how they were tested.
+// These guarantees require a file system on which rename is atomic and fsync reaches the disk, such as ext4 or xfs. If the file system
+// does not support locks, every change fails. [docs/durability.md] has the details, also for NFS, and describes what was tested.
 //
 // # Files
 //

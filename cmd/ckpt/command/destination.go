@@ -70,10 +70,15 @@ func (o *destination) checkDestination(path string) error {
 	return nil
 }
 
-// checkOutputIsNotSource refuses an --output that is the input file at path.
+// checkOutputIsNotSource refuses an --output that would replace or remove the input file at path.
 func (o *destination) checkOutputIsNotSource(path string) error {
-	if o.out != stdoutPath && rewrite.IsSameFile(path, o.out) {
+	switch {
+	case o.out == "" || o.out == stdoutPath:
+		return nil
+	case rewrite.IsSameFile(path, o.out):
 		return fmt.Errorf("%q is the file itself: give --in-place to replace it", o.out)
+	case rewrite.IsTemporaryFileOf(path, o.out):
+		return fmt.Errorf("writing %q would delete the source %q, because ckpt uses that name for a temporary file: choose another output", o.out, path)
 	}
 	return nil
 }

@@ -8,14 +8,14 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/filestore"
-	"github.com/kubeckpt/ckpt/internal/anyname"
+	"github.com/kubeckpt/ckpt/internal/storemark"
 )
 
 // preservingFS is a file system on which a new file gets the mode, owner and attributes of the
 // one that it replaces, and a backup those of its original in dir.
 type preservingFS struct {
 	filestore.OS
-	anyname.Mark
+	storemark.AnyName
 	dir string
 }
 

@@ -9,7 +9,7 @@ import (
 // groups are the parts of the module, the lowest first. A package may import those of its own
 // group and of the groups before it. It belongs to the longest directory that contains it.
 var groups = [][]string{
-	{"checksum", "filestore", "internal/anyname", "internal/collections", "internal/quantity", "internal/recent", "internal/sorted", "internal/text"},
+	{"checksum", "filestore", "internal/storemark", "internal/collections", "internal/quantity", "internal/recent", "internal/sorted", "internal/text"},
 	{"internal/state", "migrate", "checkpoint"},
 	{"internal/kubelet", "checkpoint/kubelet"},
 	{"internal/node"},
@@ -34,7 +34,7 @@ var restricted = map[string][]string{
 	"net/http":                   {"internal/host/unixgrpc"},
 	"os/exec":                    {"internal/host/repair", "internal/testkit"},
 	"log":                        nil,
-	"log/slog":                   {"checkpoint", "filestore"},
+	"log/slog":                   {"checkpoint", "filestore", "internal/state/chain"},
 	"log/syslog":                 {"cmd/ckpt/command"},
 	"github.com/spf13/afero":     {"internal/testkit", "checkpoint/checkpointtest"},
 	"github.com/spf13/cobra":     {"cmd/ckpt/command", "cmd/ckpt/manual"},
@@ -46,8 +46,8 @@ var restricted = map[string][]string{
 	"/internal/testkit/powercut":  {"internal/testkit"},
 	"/internal/testkit/testchild": {"internal/testkit"},
 
-	// Every other store validates its keys.
-	"/internal/anyname": {"filestore", "internal/host/rewrite"},
+	// Every other store validates its keys and takes its locks.
+	"/internal/storemark": {"filestore", "internal/host/rewrite"},
 
 	// A kind of file knows no other.
 	"/internal/kubelet/allocation":    {"checkpoint/kubelet", "internal/node/inventory", "internal/testkit"},
@@ -57,7 +57,7 @@ var restricted = map[string][]string{
 	"/internal/kubelet/memorymanager": {"checkpoint/kubelet", "internal/testkit"},
 }
 
-// standalone are the public packages that import nothing else of this module, apart from the marker in internal/anyname.
+// standalone are the public packages that import nothing else of this module, apart from the marks in internal/storemark.
 var standalone = []string{"checksum", "filestore"}
 
 func isIn(path, dir string) bool { return strings.HasPrefix(path+"/", dir+"/") }
@@ -94,7 +94,7 @@ func importFault(dir, path string) string {
 		return "a pure package does not touch the machine"
 	case !ours:
 		return ""
-	case slices.Contains(standalone, dir) && target != "internal/anyname":
+	case slices.Contains(standalone, dir) && target != "internal/storemark":
 		return "it stands alone"
 	case groupOf(target) > groupOf(dir):
 		return "that package is in a later group"
