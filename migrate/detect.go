@@ -21,15 +21,14 @@ import (
 // If the version is also [Version.Verified], a document must pass both checks, whichever method you call first. A version cannot be
 // both Sealed and [Version.Checksummed].
 //
-// # Nil and empty maps
+// # Nil and empty maps and slices
 //
-// A nil map and an empty map have different checksums. Sealed keeps them apart, so [Version.Decode] and the up and down functions can
-// get nil maps from this version.
+// A nil map or slice has a different checksum from an empty one. Sealed keeps them apart, so [Version.Decode] and the up and down
+// functions can get nil maps from this version.
 //
-// The tag omitempty leaves both out of the JSON, and the old release accepts only one of the two checksums. Sealed reads both, but
-// has to guess which one to write. If your value has such a map that is empty and not nil, Sealed treats all omitted maps as empty.
-// Otherwise it treats them as nil. To avoid the guess, set the form in sum. That function is called on a copy of the value, before
-// each checksum is computed:
+// The tag omitempty leaves both forms out of the JSON, and a program such as the kubelet accepts only one of the two checksums. So
+// set the form of each such field in sum, for the newest version too. That function is called on a copy of the value, before each
+// checksum is computed:
 //
 //	func(c *V1) *checksum.Checksum {
 //		if len(c.Devices) == 0 {
@@ -39,8 +38,15 @@ import (
 //		return &c.Checksum
 //	}
 //
-// In all other respects, the checksum covers the value as encoding/json decodes it. So an omitted slice counts as nil unless sum makes
-// it. The same holds for an omitted map within an element of a map or slice, or within a type that has its own JSON methods.
+// Otherwise Sealed has to guess. It treats an omitted slice as nil. It reads both forms of an omitted map. It writes all omitted maps
+// as empty if one of them is empty and not nil in your value, and otherwise as nil.
+//
+// When a version is first written, Sealed calls sum with made-up values to find the fields that it has to guess. It names them in a
+// warning to log/slog, at most once per process for a type. If sum panics on those values, there is no warning.
+//
+// In all other respects, the checksum covers the value as encoding/json decodes it. So an omitted field within an element of a map,
+// slice or array counts as nil unless sum makes it. The same holds within a type that has its own JSON methods. Sealed does not warn
+// of these fields.
 //
 // Store times in UTC, and quantities as strings. The comment of package checksum says why.
 func (v Version[T]) Sealed(names checksum.Names, sum func(*T) *checksum.Checksum) Version[T] {
@@ -50,8 +56,12 @@ func (v Version[T]) Sealed(names checksum.Names, sum func(*T) *checksum.Checksum
 // Verified returns v with a function that verifies its documents, usually by calling [checksum.Names.Verify]. Use it for checksums
 // that [Version.Sealed] does not fit, such as two checksums, or a checksum of a part of the value. A checkpoint.State does not need it.
 //
-// [Version.Encode] and [Version.EncodeAs] do not set the checksum: call Names.Seal on a pointer to the value first. Likewise, a down
+// [Version.Encode] and [Version.EncodeAs] do not set the checksum: call Names.Seal first, on the same data that verify checks. That
+// is often a pointer to the value, but the kubelet's device manager sums only its field Data, by value. Likewise, an up or down
 // function that returns this version must seal its result.
+//
+// If the type keeps its content in a field with the tag json:"-", verify must unpack the content into that field. The up and down
+// functions get the value as verify leaves it.
 //
 // A nil map and an empty map have different checksums. So verify is first called with the document as it was decoded. If that fails,
 // it is called again with empty maps in place of nil ones. It may change the document. [Version.Decode] returns the form that passed,
@@ -74,6 +84,8 @@ func (v Version[T]) Verified(verify func(*T) error) Version[T] {
 //
 // Detect does not choose an older version if the file has a top-level member that only a newer version knows. Such a file is a
 // damaged newer file, and reading it as the older version would give an incomplete state.
+//
+// A Sealed version refuses a file whose checksum is 0 or missing, although kubelets accept such a file of the CPU manager.
 func (v Version[T]) Detect(file []byte) (Document, error) {
 	links := v.chain().Links()
 	for _, link := range links {
@@ -97,10 +109,21 @@ func (v Version[T]) Detect(file []byte) (Document, error) {
 		failures = append(failures, err)
 	}
 	err := errors.Join(failures...)
-	if errors.Is(err, checksum.ErrCorruptCheckpoint) {
-		err = fmt.Errorf("%w\nif the file is intact, a type name may be wrong; checksum.Dump shows the names that the checksum covers", err)
+	switch {
+	case slices.ContainsFunc(failures, hasWrongChecksum):
+		err = fmt.Errorf("%w\nif the file is intact, a type name may be wrong; checksum.Dump shows the names that the checksum covers"+
+			"\nif a slice or map has the tag omitempty, see also the documentation of migrate.Version.Sealed", err)
+	case errors.Is(err, checksum.ErrCorruptCheckpoint):
+		err = fmt.Errorf("%w\nthe file's checksum is 0 or missing, so its content cannot be verified", err)
 	}
 	return Document{}, err
+}
+
+// hasWrongChecksum reports whether err is a mismatch of a checksum, unless the stored checksum is known to be 0.
+func hasWrongChecksum(err error) bool {
+	mismatch, ok := errors.AsType[*checksum.CorruptCheckpointError](err)
+	storedIsZero := ok && mismatch.ExpectedCS == 0 && mismatch.ActualCS != 0
+	return errors.Is(err, checksum.ErrCorruptCheckpoint) && !storedIsZero
 }
 
 // needsNewer reports whether a file has a member that link does not know, but one of the newer versions does.

@@ -67,7 +67,7 @@ func TestEncodeNamesSeal(t *testing.T) {
 
 	for mistake, value := range map[string]V1{"no Seal": unsealed, "Seal without a pointer": sealedByValue} {
 		_, err := version.Encode(value)
-		if !errors.Is(err, checksum.ErrCorruptCheckpoint) || !strings.Contains(err.Error(), "Seal(&value") {
+		if !errors.Is(err, checksum.ErrCorruptCheckpoint) || !strings.Contains(err.Error(), "Names.Seal on the same data") {
 			t.Errorf("%s: got %v, want a corruption error that names Seal", mistake, err)
 		}
 	}
@@ -96,11 +96,27 @@ func TestDetectNamesAWrongTypeNameAsACause(t *testing.T) {
 	v2 := migrate.Next(v1, "v2", func(StateV1) (StateV2, error) { return StateV2{}, nil }, nil).
 		Sealed(nil, func(s *StateV2) *checksum.Checksum { return &s.Checksum })
 
-	_, err := v2.Detect([]byte(`{"Device":"gpu-0","Checksum":1421155362}`))
+	_, err := v2.Detect([]byte(`{"Devices":{"web-0":"gpu-0"},"Checksum":2342153915}`))
 	if !errors.Is(err, checksum.ErrCorruptCheckpoint) || strings.Count(err.Error(), "type name may be wrong; checksum.Dump") != 1 {
 		t.Errorf("got %v, want a corruption error that names checksum.Dump once", err)
 	}
 	if _, err := v2.Detect([]byte(`{"Checksum":"text"}`)); err == nil || strings.Contains(err.Error(), "Dump") {
 		t.Errorf("no checksum was compared: got %v, want an error without that advice", err)
+	}
+}
+
+func TestDetectNamesAMissingChecksum(t *testing.T) {
+	for file, isMissing := range map[string]bool{
+		`{"Devices":{"a":"gpu-0"},"Checksum":0}`: true,
+		`{"Devices":{"a":"gpu-0"}}`:              true,
+		`{"Devices":{"a":"gpu-0"},"Checksum":1}`: false, // it lacks only the second checksum of V3
+	} {
+		_, _, err := upgrade([]byte(file))
+		if !errors.Is(err, checksum.ErrCorruptCheckpoint) {
+			t.Fatalf("%s: got %v, want a corruption error", file, err)
+		}
+		if strings.Contains(err.Error(), "0 or missing") != isMissing || strings.Contains(err.Error(), "type name") == isMissing {
+			t.Errorf("%s: the error names the wrong cause: %v", file, err)
+		}
 	}
 }

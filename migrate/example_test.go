@@ -46,7 +46,10 @@ var names = checksum.Merge(checksum.Name[V1]("migrate_test.Checkpoint"), checksu
 // upgrade reads a file of any version, and returns it as V3.
 func upgrade(file []byte) (upgraded []byte, from string, err error) {
 	v1 := migrate.First[V1]("v1").
-		Sealed(names, func(c *V1) *checksum.Checksum { return &c.Checksum })
+		Sealed(names, func(c *V1) *checksum.Checksum {
+			c.makeMaps()
+			return &c.Checksum
+		})
 	v2 := migrate.Next(v1, "v2", func(c V1) (V2, error) { return V2{Devices: c.Devices}, nil }, nil).
 		Sealed(names, func(c *V2) *checksum.Checksum { return &c.Checksum })
 	v3 := migrate.Next(v2, "v3", func(c V2) (V3, error) { return V3{V1: V1{Devices: c.Devices}, Shared: c.Shared}, nil }, nil).

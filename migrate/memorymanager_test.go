@@ -82,13 +82,6 @@ var (
 		Verified(func(c *memoryV3) error { return c.DataChecksum.Verify(c.Data) })
 )
 
-// makeIfNil imitates the kubelet, which makes its maps before it decodes a file.
-func makeIfNil[M ~map[string]V, V any](m *M) {
-	if *m == nil {
-		*m = M{}
-	}
-}
-
 func upToMemoryV2(c memoryV1) (memoryV2, error) {
 	return memoryV2{PolicyName: c.PolicyName, MachineState: c.MachineState, Entries: c.Entries}, nil
 }

@@ -17,6 +17,9 @@
 //	value, err := v3.Decode(doc)        // a V3
 //	doc, err = v3.EncodeAs("v1", value) // doc.JSON has the bytes that release 1 writes
 //
+// If a type has a map or slice with the tag omitempty, as the kubelet's types do, the function that you pass to [Version.Sealed]
+// must also say whether that field is nil or empty.
+//
 // If a type contains a checksum, mark its version with one of these methods:
 //
 //   - [Version.Sealed] for the kubelet's checksum of the whole Go value.
@@ -52,8 +55,12 @@ func First[T any](name string) Version[T] { return Version[T](chain.First[T](nam
 // up converts an old value to the new type, or returns an error if it cannot. down converts a new value to the old type, and leaves
 // out whatever does not fit. If down is nil, the older version is read but not written. Both functions may modify their argument.
 //
-// If before is [Version.Verified], down must seal its result: it sets the old type's checksum with Names.Seal. If before is
-// [Version.Sealed], down leaves the checksum alone.
+// down gets a copy of the value, as decoded from its JSON. So unexported fields and fields with the tag json:"-" are empty. If your
+// type keeps its content in such a field, unpack the content in the function that you pass to [Version.Verified]. Otherwise down
+// produces a valid file without that content.
+//
+// If up or down returns a [Version.Verified] version, it must seal its result: it sets that type's checksum with Names.Seal. Both
+// leave the checksum of a [Version.Sealed] version alone.
 func Next[Old, New any](before Version[Old], name string, up func(Old) (New, error), down func(New) Old) Version[New] {
 	return Version[New](chain.Next(before.chain(), name, up, down))
 }
@@ -137,6 +144,8 @@ func (v Version[T]) Encode(value T) ([]Document, error) {
 
 // EncodeAs returns the document of a value in the version with the given name, which may be any version in the chain. It calls the
 // down function of each later version, and checks each step as [Version.Encode] does. It does not change the value.
+//
+// Each down function gets a decoded copy, in which fields with the tag json:"-" are empty. [Next] says how to keep their content.
 //
 // If the chain has no such version, the error is an [*UnknownVersionError] or a [*NewerVersionError]. If a down function is nil, the
 // error names the version that lacks it.

@@ -276,7 +276,7 @@ func (v Version[T]) marshal(value *T, cache *roundtrip.Cache, copyCount int) (do
 func (v Version[T]) marshalVerified(value *T, copyCount int) (doc Document, decoded []T, err error) {
 	doc, decoded, err = v.marshalAndReadBack(value, copyCount)
 	if errors.Is(err, checksum.ErrCorruptCheckpoint) {
-		err = fmt.Errorf("%w; set the checksum first, with Names.Seal(&value, &value.Checksum); "+
+		err = fmt.Errorf("%w; set the checksum first, with Names.Seal on the same data that the verify function checks; "+
 			"if you did, see the documentation of migrate.Version.Verified on times and empty maps", err)
 	}
 	for i := range decoded {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"sync/atomic"
 
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
@@ -14,6 +15,8 @@ import (
 type seal[T any] struct {
 	names checksum.Names
 	sum   func(*T) *checksum.Checksum
+
+	examined atomic.Bool // warnOfGuesses has run
 }
 
 var (
@@ -24,7 +27,7 @@ var (
 // Sealed returns v marked as a version whose values contain the kubelet's kind of checksum, in the field that sum returns. This
 // implements migrate.Version.Sealed.
 func (v Version[T]) Sealed(names checksum.Names, sum func(*T) *checksum.Checksum) Version[T] {
-	v.seal = &seal[T]{names, sum}
+	v.seal = &seal[T]{names: names, sum: sum}
 	return v
 }
 
@@ -39,6 +42,7 @@ func (v Version[T]) marshalSealed(value *T, copyCount int) (doc Document, decode
 		return Document{Version: v.Name()}, nil, v.wrapError(err)
 	}
 	doc, decoded, err = v.marshalAndReadBack(&sealed, copyCount)
+	v.warnOfGuesses(doc.JSON)
 	if errors.Is(err, checksum.ErrCorruptCheckpoint) {
 		err = fmt.Errorf("%w; the value changes when it is decoded; see the documentation of migrate.Version.Sealed", err)
 	}

@@ -1,0 +1,81 @@
+package chain
+
+import (
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"reflect"
+	"strings"
+	"sync"
+
+	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
+)
+
+// warnedTypes has the types for which warnOfGuesses has logged its warning.
+var warnedTypes sync.Map
+
+// warnOfGuesses logs a warning if a Sealed version has to guess whether an omitted map or slice is nil or empty. It is no error,
+// because the guess is right for some programs. written is a document of that version.
+func (v Version[T]) warnOfGuesses(written []byte) {
+	if v.seal.examined.Swap(true) {
+		return
+	}
+	guessed, ok := v.seal.guessedFields([]byte("{}"))
+	if !ok { // sum relies on something that only real values have
+		guessed, _ = v.seal.guessedFields(written)
+	}
+	if len(guessed) == 0 {
+		return
+	}
+	typ := reflect.TypeFor[T]()
+	if typ.Kind() == reflect.Pointer {
+		typ = typ.Elem()
+	}
+	if _, warned := warnedTypes.LoadOrStore(typ, nil); warned {
+		return
+	}
+
+	var paths []string
+	for _, field := range guessed {
+		paths = append(paths, field.Path)
+	}
+	example := "c." + paths[0]
+	if typ != reflect.TypeFor[T]() {
+		example = "(*c)." + paths[0]
+	}
+	slog.Warn(fmt.Sprintf("migrate: the old program may reject files of version %s (%s), "+
+		"because Sealed has to guess whether these omitempty fields are nil or empty: %s. "+
+		"Set each field in the function sum that you pass to Sealed. "+
+		"If the old program makes the field before it decodes, as the kubelet does, write: if len(%[4]s) == 0 { %[4]s = %[5]s{} }. "+
+		"Otherwise, assign nil there.",
+		v.Name(), typ, strings.Join(paths, ", "), example, guessed[0].Type))
+}
+
+// guessedFields returns the omitted maps and slices whose form sum does not set. It gives sum two values that are decoded from
+// data, one with nil in all these fields and one with empty ones. ok is false if sum panics or refuses such a value.
+func (s *seal[T]) guessedFields(data []byte) (guessed []roundtrip.OmittedField, ok bool) {
+	fields := roundtrip.OmittedFields[T]()
+	if len(fields) == 0 {
+		return nil, true
+	}
+	defer func() { _ = recover() }()
+
+	var withNil, withEmpty T
+	if json.Unmarshal(data, &withNil) != nil || json.Unmarshal(data, &withEmpty) != nil {
+		return nil, false
+	}
+	nilValue, emptyValue := reflect.ValueOf(&withNil).Elem(), reflect.ValueOf(&withEmpty).Elem()
+	for _, field := range fields {
+		field.In(nilValue).SetZero()
+		field.MakeIn(emptyValue)
+	}
+	if s.sum(&withNil) == nil || s.sum(&withEmpty) == nil {
+		return nil, false
+	}
+	for _, field := range fields {
+		if field.IsNilIn(nilValue) != field.IsNilIn(emptyValue) {
+			guessed = append(guessed, field)
+		}
+	}
+	return guessed, true
+}
