@@ -17,8 +17,8 @@ type ServiceStatus struct {
 	Stopped bool
 	// Since is the time from the boot until that failure, or zero if it is unknown.
 	Since time.Duration
-	// NeedsReload is set if the unit's files have changed since the service manager loaded them.
-	NeedsReload bool
+	// Staleness says whether the files of a failed unit have changed since the service manager loaded them.
+	Staleness Staleness
 }
 
 // readOutage records in Snapshot.Kubelet.Outage whether the kubelet is down although it should run. It records no outage if the
@@ -37,7 +37,7 @@ func (r *reader) readOutage(ctx context.Context) {
 
 // findOutage reports whether the kubelet of a running system is down although it should run, and how that shows:
 //
-//   - AwaitsReload: its systemd unit has failed, and systemd would start it again with outdated settings.
+//   - AwaitsReload: its systemd unit has failed, and systemd may start it again with outdated settings.
 //   - Failed: its systemd unit has failed, and none of its files has changed since.
 //   - Absent: the unit's status is unknown, and pods run although there is no kubelet process.
 //   - NoOutage: none of these applies, or ckpt cannot tell.
@@ -56,9 +56,12 @@ func (r *reader) findOutage(ctx context.Context) node.Outage {
 	seesProcesses := exists(r.files.root, "/proc/1/comm")
 	noKubeletProcess := seesProcesses && r.snap.Process == nil
 	switch {
-	case status != nil && status.Failed && status.NeedsReload:
+	case status != nil && status.Failed && status.Staleness == Stale:
 		return node.AwaitsReload
 	case status != nil && status.Failed && !r.changedSinceFailure(status.Since):
+		if status.Staleness == Touched {
+			return node.AwaitsReload
+		}
 		return node.Failed
 	case status == nil && noKubeletProcess && r.snap.Running.HasRunningPods():
 		return node.Absent

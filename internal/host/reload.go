@@ -12,34 +12,92 @@ import (
 
 // LoadedUnit is what systemd says of a unit that it has loaded.
 type LoadedUnit struct {
-	Name string
+	Name     string
+	HasAlias bool
 	// Files are the unit file and then the drop-ins, in the order in which they apply.
 	Files []string
+	// Source is the file from which a generator has made the unit, or "".
+	Source string
+	// Start describes the command line, for [systemd.Units.StartDiffers].
+	Start string
 	// Since is the time from the boot until systemd last began to load its units.
 	Since time.Duration
+	// AsksForReload is set if systemd asks for a reload, possibly because of another unit.
+	AsksForReload bool
 }
 
-// MatchesDisk reports whether the node at root still has the files that systemd loaded for the unit, all unchanged. In doubt, it
-// returns false.
-func (u LoadedUnit) MatchesDisk(root string) bool {
+// Staleness says how a loaded unit compares with its files on disk.
+type Staleness int
+
+const (
+	// Fresh means that nothing shows a change.
+	Fresh Staleness = iota
+	// Touched means that a file has changed since the load, but possibly not in a way that matters.
+	Touched
+	// Stale means that the unit must not be started before a reload.
+	Stale
+)
+
+// CompareWithDisk compares the unit with its files on the node at root. In doubt, it believes u.AsksForReload.
+func (u LoadedUnit) CompareWithDisk(root string) Staleness {
 	opts := Options{Root: root}
 	files := nodeFiles{root: opts.plainFiles()}
 	units := systemd.Index(newLaunchHost(files, opts), "")
 	service := units.Load(u.Name)
 	onDisk := append([]string{service.File}, service.DropIns...)
-	hasUnitFile := service.File != "" && service.Mask == ""
-	if len(units.Errors) > 0 || !hasUnitFile || !slices.EqualFunc(onDisk, u.Files, files.isSamePath) {
-		return false
+	// ckpt does not find the drop-ins of an alias.
+	seesAllFiles := len(units.Errors) == 0 && service.File != "" && service.Mask == "" && !u.HasAlias
+
+	loaded := u.loadTime(files)
+	inputs := slices.Concat(onDisk, units.DependencyDirs(u.Name))
+	if u.Source != "" {
+		inputs = append(inputs, u.Source)
 	}
-	// systemd records the time of the load in this file, but systemd-analyze verify also touches the file. The time since the
-	// boot is not enough either, because the clock may have been set forward. So the earlier of the two counts.
-	loaded := files.modTime("/run/systemd/systemd-units-load")
-	if byUptime := bootTime(files).Add(u.Since); byUptime.Before(loaded) {
-		loaded = byUptime
+	mayHaveChanged := slices.ContainsFunc(inputs, func(file string) bool { return files.touchedSince(file, loaded) })
+	if u.AsksForReload && (mayHaveChanged || !seesAllFiles || !slices.EqualFunc(onDisk, u.Files, files.isSamePath)) {
+		return Stale
 	}
-	return !slices.ContainsFunc(append(onDisk, units.DependencyDirs(u.Name)...), func(file string) bool {
-		return files.touchedSince(file, loaded)
-	})
+	// systemd misses a change that keeps an old modification time. The command line is compared only after a sign of a change, so
+	// that a reload ends the request even if ckpt reads the unit differently from systemd.
+	if (mayHaveChanged || u.AsksForReload) && seesAllFiles && units.StartDiffers(u.Name, u.Start) {
+		return Stale
+	}
+	if !loaded.IsZero() && service.File != "" && slices.ContainsFunc(onDisk, func(file string) bool { return files.editedSince(file, loaded) }) {
+		return Touched
+	}
+	return Fresh
+}
+
+// loadTime returns when systemd last loaded its units, or the zero time if that is unknown.
+func (u LoadedUnit) loadTime(files nodeFiles) time.Time {
+	recorded := files.modTime("/run/systemd/systemd-units-load")
+	if recorded.IsZero() { // systemd before 250 has no such record, but makes this directory anew for each load
+		return files.modTime(generatorDir)
+	}
+	booted := bootTime(files)
+	if booted.IsZero() || u.Since == 0 {
+		return time.Time{}
+	}
+	// systemd-analyze verify also touches the record. The time since the boot is not enough either, because the clock may have been
+	// set forward. So the earlier of the two counts.
+	if byUptime := booted.Add(u.Since); byUptime.Before(recorded) {
+		return byUptime
+	}
+	return recorded
+}
+
+const generatorDir = "/run/systemd/generator" // there are also generator.early and generator.late
+
+// isWrittenBySystemd reports whether a path needs no reload, although it is newer than the load. Generators run during a reload,
+// and systemctl set-property applies its drop-ins at once.
+func isWrittenBySystemd(path string) bool {
+	return strings.HasPrefix(path, generatorDir) || strings.Contains(path, "/systemd/system.control")
+}
+
+// editedSince reports whether the file itself is known to have changed since t.
+func (f nodeFiles) editedSince(file string, t time.Time) bool {
+	info, err := f.root.Stat(file)
+	return err == nil && info.Mode().IsRegular() && !isWrittenBySystemd(file) && input.ChangeTime(info).After(t)
 }
 
 // isSamePath reports whether two paths of the node are equal once their links are resolved.
@@ -64,7 +122,7 @@ func (f nodeFiles) touchedSince(file string, t time.Time) bool {
 		changed := input.ChangeTime(info)
 		// A new entry sets both times of a directory, whereas moving the directory sets only its change time.
 		onlyEntriesChanged := len(names) > 0 && info.IsDir() && changed.Equal(info.ModTime())
-		if !changed.Before(t) && !onlyEntriesChanged {
+		if !changed.Before(t) && !onlyEntriesChanged && !isWrittenBySystemd(current) {
 			return true
 		}
 		switch target := f.root.Readlink(current); {

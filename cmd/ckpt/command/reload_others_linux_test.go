@@ -74,6 +74,13 @@ func TestReloadForAnotherUnitExplainsNoFailure(t *testing.T) {
 const linkedUnit = `mkdir host/opt/v1 host/opt/v2; cp $unit host/opt/v2; mv $unit host/opt/v1
 ln -s v1 host/opt/current; ln -s /opt/current/kubelet.service $unit`
 
+// generated writes what ckpt-boot-generator writes. At a reload, systemd notes the time before it runs the generators.
+const generated = `early=/run/systemd/generator.early/kubelet.service; mkdir -p host$early.d host$early.wants
+printf '[Service]\nExecStartPre=-/bin/systemctl start ckpt-boot.service\n' >host$early.d/zzz.conf
+ln -s /dev/null host$early.wants/ckpt-boot.service
+echo DropInPaths=${dropins#host}/20-site.conf $early.d/zzz.conf >>kubelet
+`
+
 func TestUnchangedUnitNeedsNoReload(t *testing.T) {
 	for title, c := range effort.FewOf(2, map[string]struct{ before, after string }{
 		"no reload since the boot": {after: `printf 'UnitsLoadStartTimestampMonotonic=600000000\nUnitsLoadTimestampMonotonic=0\n' >manager`},
@@ -82,6 +89,8 @@ func TestUnchangedUnitNeedsNoReload(t *testing.T) {
 		"a linked unit file":       {before: linkedUnit},
 		"a linked directory":       {before: "mv $dropins host/opt/d; ln -s ../../../opt/d $dropins; echo DropInPaths=/opt/d/20-site.conf >>kubelet"},
 		"a dependency":             {before: "mkdir $unit.wants; ln -s /opt/other.service $unit.wants"},
+		"a generator's files":      {after: generated},
+		"a unit from a generator":  {after: "echo SourcePath=/opt/staged.conf >>kubelet"},
 		"an editor's copy":         {after: "cp $dropins/20-site.conf $dropins/20-site.conf~"},
 		"an environment file":      {before: "echo EnvironmentFile=-/opt/env >>$unit", after: "echo A=b >host/opt/env"},
 	}) {
@@ -113,8 +122,10 @@ func TestUnitThatMayHaveChangedStillNeedsAReload(t *testing.T) {
 		"no time of the load":        {after: ": >manager"},
 		"no answer about init.scope": {after: "rm scope"},
 		"only the kubelet asks":      {after: "echo NeedDaemonReload=no >scope"},
+		"an edit beside a generator": {after: edit + generated},
+		"an edit behind a generator": {after: generated + "ln -sf /opt/staged.conf host$early.d/zzz.conf; echo RestartSec=3 >>host/opt/staged.conf"},
 		"an alias":                   {after: "echo Names=kubelet.service node.service >>kubelet"},
-		"a generated unit":           {after: "echo SourcePath=/etc/init.d/kubelet >>kubelet"},
+		"a generator's lost input":   {after: "echo SourcePath=/etc/init.d/kubelet >>kubelet"},
 	}) {
 		t.Run(title, func(t *testing.T) {
 			afterOtherUnitIsEnabled(t, "activating auto-restart", true, c.before, c.after)

@@ -107,8 +107,11 @@ func AskService(ctx context.Context, root, unit string) *host.ServiceStatus {
 	if err != nil {
 		return nil
 	}
-	return &host.ServiceStatus{Failed: state.Phase.hasFailed(), Stopped: state.Phase == Stopped, Since: state.Since,
-		NeedsReload: state.AsksForReload && !onlyOthersNeedReload(ctx, unit)}
+	status := &host.ServiceStatus{Failed: state.Phase.hasFailed(), Stopped: state.Phase == Stopped, Since: state.Since}
+	if status.Failed {
+		status.Staleness = staleness(ctx, unit, state.AsksForReload)
+	}
+	return status
 }
 
 // bootedWithSystemd reports whether this machine's process 1 is systemd.

@@ -3,6 +3,8 @@ package repair
 import (
 	"context"
 	"time"
+
+	"github.com/kubeckpt/ckpt/internal/host"
 )
 
 // Service is what runs the kubelet. Each call ends within its own time limit.
@@ -65,6 +67,8 @@ type Constraints struct {
 	NoStop error
 	// NoStart is set if it cannot be started.
 	NoStart *Obstacle
+	// Staleness says whether its files have changed since the service manager loaded them.
+	Staleness host.Staleness
 	// Dependents are the running services that stop with it, and do not start with it.
 	Dependents []string
 }

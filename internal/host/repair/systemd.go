@@ -108,7 +108,8 @@ func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
 	if err != nil {
 		return c, err
 	}
-	c.NoStart = startObstacle(ctx, s.unit, properties)
+	c.Staleness = staleness(ctx, s.unit, properties["NeedDaemonReload"] == "yes")
+	c.NoStart = startObstacle(s.unit, properties, c.Staleness)
 	upholders, err := activeUnits(ctx, splitUnits(properties["UpheldBy"]))
 	if err != nil {
 		return c, err
@@ -124,7 +125,7 @@ func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
 }
 
 // startObstacle returns what keeps ckpt from starting a unit that has these properties in systemctl show, or nil if nothing does.
-func startObstacle(ctx context.Context, unit string, properties map[string]string) *Obstacle {
+func startObstacle(unit string, properties map[string]string, staleness host.Staleness) *Obstacle {
 	loadState := properties["LoadState"]
 	switch {
 	case loadState == "masked" && properties["UnitFileState"] == "masked-runtime":
@@ -135,32 +136,11 @@ func startObstacle(ctx context.Context, unit string, properties map[string]strin
 		return &Obstacle{Reason: "systemd cannot load " + unit + " (" + loadState + ")", Remedy: Systemctl("status", unit)}
 	case properties["RefuseManualStart"] == "yes":
 		return &Obstacle{Reason: unit + " has RefuseManualStart=yes", Remedy: Systemctl("edit", unit)}
-	case properties["NeedDaemonReload"] == "yes" && !onlyOthersNeedReload(ctx, unit):
+	case staleness == host.Stale:
 		// The plan is for the unit on disk, and systemd would start the old one.
 		return &Obstacle{Reason: unit + " has changed since systemd loaded it", Remedy: Systemctl("daemon-reload")}
 	}
 	return nil
-}
-
-// onlyOthersNeedReload reports whether a unit is unchanged although it has NeedDaemonReload=yes. From systemd 255, all units
-// have that value once any unit is enabled, disabled or masked without a reload, as snapd does. In doubt, it returns false.
-func onlyOthersNeedReload(ctx context.Context, unit string) bool {
-	// init.scope has no unit file that could change.
-	if scope, _ := unitProperties(ctx, "init.scope", "NeedDaemonReload"); scope["NeedDaemonReload"] != "yes" {
-		return false
-	}
-	loaded, err := unitProperties(ctx, unit, "Names,SourcePath,FragmentPath,DropInPaths")
-	hasOtherSources := len(splitUnits(loaded["Names"])) > 1 || loaded["SourcePath"] != "" // an alias, or a generator's input
-	if err != nil || hasOtherSources {
-		return false
-	}
-	manager, err := unitProperties(ctx, "", "UnitsLoadStartTimestampMonotonic,UnitsLoadTimestampMonotonic")
-	if err != nil {
-		return false
-	}
-	atBoot, atReload := microseconds(manager["UnitsLoadStartTimestampMonotonic"]), microseconds(manager["UnitsLoadTimestampMonotonic"])
-	files := append([]string{loaded["FragmentPath"]}, splitUnits(loaded["DropInPaths"])...)
-	return host.LoadedUnit{Name: unit, Files: files, Since: max(atBoot, atReload)}.MatchesDisk(strings.TrimSuffix(OwnRoot, "/"))
 }
 
 // activeDependents returns the active units to which systemd propagates a stop of unit, directly or through other units.

@@ -25,6 +25,9 @@ esac`
 	if err := os.WriteFile(dir+"/systemctl", []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
+	own := OwnRoot
+	t.Cleanup(func() { OwnRoot = own })
+	OwnRoot = dir
 	t.Setenv("PATH", dir)
 	t.Setenv("INVOCATION_ID", "own")
 	return &systemd{unit: "kubelet.service", kubelet: rewrite.Kubelet{Root: dir, Dir: dir}}

@@ -17,7 +17,6 @@ type EnvFile struct {
 // stores them in l.Env, and lists those whose value it cannot determine in l.Uncertain. As in systemd, a file wins over
 // Environment=, whatever the order of the settings.
 func (l *loader) loadEnvironment() {
-	l.Env, l.Uncertain = map[string]Word{}, map[string]*Error{}
 	for _, s := range l.settings["Environment"] {
 		l.applyEnvironment(s)
 	}

@@ -128,10 +128,19 @@ type loader struct {
 	fileCount, fileBytes, expandedBytes int
 }
 
+func (u *Units) newLoader(name string) *loader {
+	return &loader{
+		Service:    Service{Name: name, Env: map[string]Word{}, Uncertain: map[string]*Error{}},
+		files:      u.files,
+		specifiers: newSpecifiers(name, u.hostname),
+		settings:   map[string][]setting{},
+	}
+}
+
 // Load reads a service, such as "kubelet.service", from its unit file, its drop-ins and its environment files. What cannot be
 // read or understood is in the result's Errors.
 func (u *Units) Load(name string) *Service {
-	l := &loader{Service: Service{Name: name}, files: u.files, specifiers: newSpecifiers(name, u.hostname), settings: map[string][]setting{}}
+	l := u.newLoader(name)
 	l.readUnitFile(u)
 	l.readDropIns(u)
 	l.loadEnvironment()

@@ -70,6 +70,35 @@ check 'the kubelet and another unit need a reload' '
 	systemd-analyze verify --man=no kubelet.service
 	exits 3 ckpt fix --yes; says daemon-reload
 	systemctl daemon-reload; fixes'
+check 'ckpt-boot is enabled, and another unit needs a reload' '
+	systemctl enable ckpt-boot; [[ $(unit DropInPaths) = */generator.early/* ]]
+	enable_other third; : >$CPU; fixes'
+systemctl disable ckpt-boot
+
+# restore_drop_in LINE... moves an old backup over the drop-in, which systemd does not notice.
+restore_drop_in() {
+	printf '%s\n' "$@" >backup.conf; touch -d yesterday backup.conf; sleep 1
+	mv backup.conf $UNITS/kubelet.service.d/case.conf; [[ $(unit NeedDaemonReload) = no ]]
+}
+START="ExecStart=/usr/bin/kubelet --config=$K/config.yaml --node-ip=192.0.2.10"
+UNUSUAL=([Service] 'Environment="ARGS=--v=1 --node-labels=unit=%N" IP=192.0.2.10 "NOTE=a \"b\" $c"' ExecStart=
+	'ExecStart=-/usr/bin/kubelet "--config=%S/kubelet/config.yaml" --node-ip=${IP} \'
+	"  --hostname-override=%H --provider-id='a b 5%%' \$ARGS \$KUBELET_EXTRA_ARGS")
+check 'a healthy unit with variables, quotes and specifiers' '
+	drop_in "${UNUSUAL[@]}"; systemctl restart kubelet; up; systemctl show -p ExecStart,Environment,EnvironmentFiles kubelet
+	: >$CPU; fixes; not says daemon-reload
+	restore_drop_in "${UNUSUAL[@]}"; : >$CPU; fixes; not says daemon-reload'
+check 'a restored drop-in with another command line' '
+	pid=$(unit MainPID); : >$CPU
+	restore_drop_in "${UNUSUAL[@]/--v=1/--v=2}"; exits 3 ckpt fix --yes; says daemon-reload
+	restore_drop_in [Service] ExecStart= "$START"; exits 3 ckpt fix --yes; says daemon-reload
+	[[ $(unit MainPID) = $pid ]]; test ! -s $CPU
+	systemctl daemon-reload; fixes'
+check 'a restored drop-in, and a start that fails' '
+	drop_in [Service] ExecStartPre=/bin/false; restore_drop_in [Service]
+	: >$CPU; exits 1 ckpt fix --yes; says daemon-reload
+	systemctl daemon-reload; systemctl start kubelet; same'
+drop_in
 check 'undo to a missing file' '
 	rm $CPU; fixes
 	exits 3 ckpt fix --undo --yes; says "left stopped"; is dead; fixes'

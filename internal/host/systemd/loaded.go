@@ -1,0 +1,104 @@
+package systemd
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var (
+	shownCommand     = regexp.MustCompile(`(?m)^ExecStart=\{ path=(\S+) ; argv\[\]=\S+(.*) ; ignore_errors=`)
+	shownEnvironment = regexp.MustCompile(`(?m)^Environment=(.*)`)
+	shownEnvFile     = regexp.MustCompile(`(?m)^EnvironmentFiles=(.*) \(ignore_errors=`)
+
+	anySpecifier = regexp.MustCompile(`%[%[:alnum:]]`)
+	anyVariable  = regexp.MustCompile(`\$\{?(\w+)`)
+	quoting      = strings.NewReplacer(`"`, "", `'`, "", `\`, "")
+)
+
+// StartDiffers reports whether systemd would certainly start a service with another command line than the files on disk describe.
+// shown is the output of systemctl show for ExecStart, Environment and EnvironmentFiles. In doubt, the result is false.
+func (u *Units) StartDiffers(name, shown string) bool {
+	disk := u.newLoader(name)
+	// The specifiers for the machine stay unexpanded. The host name, for example, may have changed since the load.
+	for _, letter := range []byte("Hlmbva") {
+		disk.specifiers[letter] = "%" + string(letter)
+	}
+	disk.readUnitFile(u)
+	disk.readDropIns(u)
+	written, commands := disk.settings["ExecStart"], shownCommand.FindAllStringSubmatch(shown, -1)
+	if len(u.Errors) > 0 || len(disk.Errors) > 0 || len(written) != 1 || len(commands) != 1 {
+		return false
+	}
+	words, rest, err := disk.cutCommand(written[0].value)
+	if err != nil || rest != "" || len(words) == 0 {
+		return false
+	}
+	words[0] = ":" + words[0] // systemctl shows the variables unexpanded
+	command, invalid := disk.newCommand(written[0], words)
+	if invalid != nil {
+		return false
+	}
+	var args []string
+	for _, arg := range command.Args {
+		args = append(args, arg.Text)
+	}
+	loadedProgram, loadedArgs := path.Clean(commands[0][1]), commands[0][2]
+	if !path.IsAbs(command.Program) { // some versions of systemd show where they have found the program
+		loadedProgram = path.Base(loadedProgram)
+	}
+	if wordsDiffer(command.Program, loadedProgram) || wordsDiffer(strings.Join(args, " "), loadedArgs) {
+		return true
+	}
+	return u.variablesDiffer(disk, loadedArgs, shown)
+}
+
+// variablesDiffer reports whether a variable in args certainly has another value with the loaded settings than with those on disk.
+// systemd reads environment files at each start, so both sides get their present content.
+func (u *Units) variablesDiffer(disk *loader, args, shown string) bool {
+	environment := shownEnvironment.FindStringSubmatch(shown)
+	if environment == nil {
+		return false
+	}
+	loaded := u.newLoader(disk.Name)
+	for rest := strings.Trim(environment[1], space); rest != ""; {
+		var word string
+		word, rest, _ = cutWord(rest, inCommand) // after an error, word is empty
+		name, value, ok := strings.Cut(word, "=")
+		if !ok || !variableName.MatchString(name) {
+			return false // older versions of systemd hide a value with spaces, or do not quote it
+		}
+		loaded.setVariable(name, Word{Text: value})
+	}
+	var envFiles []setting
+	for _, file := range shownEnvFile.FindAllStringSubmatch(shown, -1) {
+		envFiles = append(envFiles, setting{value: file[1]})
+	}
+	if envFiles == nil { // older versions of systemd show them under another name
+		envFiles = disk.settings["EnvironmentFile"]
+	}
+	loaded.settings["EnvironmentFile"], loaded.settings["UnsetEnvironment"] = envFiles, disk.settings["UnsetEnvironment"]
+	loaded.loadEnvironment()
+	disk.loadEnvironment()
+
+	hasUnknownPath := slices.ContainsFunc(disk.Absent, func(f EnvFile) bool { return anySpecifier.MatchString(f.Path) })
+	if len(disk.Errors) > 0 || len(loaded.Errors) > 0 || hasUnknownPath {
+		return false
+	}
+	for _, variable := range anyVariable.FindAllStringSubmatch(args, -1) {
+		name := variable[1]
+		if disk.Uncertain[name] == nil && loaded.Uncertain[name] == nil && wordsDiffer(disk.Env[name].Text, loaded.Env[name].Text) {
+			return true
+		}
+	}
+	return false
+}
+
+// wordsDiffer compares two texts word by word. It ignores quoting, which systemctl does not show reliably. A word with a specifier
+// matches any other word.
+func wordsDiffer(a, b string) bool {
+	return !slices.EqualFunc(strings.Fields(quoting.Replace(a)), strings.Fields(quoting.Replace(b)), func(a, b string) bool {
+		return a == b || anySpecifier.MatchString(a) || anySpecifier.MatchString(b)
+	})
+}
