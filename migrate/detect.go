@@ -14,9 +14,11 @@ import (
 // whole value, computed with 0 in that field. The checksum is verified when a document is read, and set when one is written. So the
 // up and down functions only convert, and your value is never changed.
 //
-// names has the names that the types had in the release that wrote this version. It may be nil if no type was renamed. sum returns
-// the address of the checksum field. T may be a struct or a pointer to one; both give the same checksum. Sealed allocates a nil T, but
-// sum must allocate any other pointer that it follows.
+// names has the names that the types had in the release that wrote this version. It needs each type that was renamed or moved to
+// another package, including the types of fields. It may be nil if there is no such type.
+//
+// sum returns the address of the checksum field. T may be a struct or a pointer to one; both give the same checksum. Sealed allocates
+// a nil T, but sum must allocate any other pointer that it follows.
 //
 // If the version is also [Version.Verified], a document must pass both checks, whichever method you call first. A version cannot be
 // both Sealed and [Version.Checksummed].
@@ -38,15 +40,15 @@ import (
 //		return &c.Checksum
 //	}
 //
-// Otherwise Sealed has to guess. It treats an omitted slice as nil. It reads both forms of an omitted map. It writes all omitted maps
-// as empty if one of them is empty and not nil in your value, and otherwise as nil.
+// Otherwise Sealed has to guess. It treats an omitted slice as nil. It reads both forms of an omitted map. When it writes, it treats
+// omitted maps as nil. But if your value has such a map that is empty and not nil, it treats all of them as empty.
 //
 // When a version is first written, Sealed calls sum with made-up values to find the fields that it has to guess. It names them in a
 // warning to log/slog, at most once per process for a type. If sum panics on those values, there is no warning.
 //
 // In all other respects, the checksum covers the value as encoding/json decodes it. So an omitted field within an element of a map,
-// slice or array counts as nil unless sum makes it. The same holds within a type that has its own JSON methods. Sealed does not warn
-// of these fields.
+// slice or array counts as nil unless sum initializes it. So does an omitted field of a type that has its own JSON methods. Sealed
+// does not warn of these fields.
 //
 // Store times in UTC, and quantities as strings. The comment of package checksum says why.
 func (v Version[T]) Sealed(names checksum.Names, sum func(*T) *checksum.Checksum) Version[T] {
@@ -85,7 +87,8 @@ func (v Version[T]) Verified(verify func(*T) error) Version[T] {
 // Detect does not choose an older version if the file has a top-level member that only a newer version knows. Such a file is a
 // damaged newer file, and reading it as the older version would give an incomplete state.
 //
-// A Sealed version refuses a file whose checksum is 0 or missing, although kubelets accept such a file of the CPU manager.
+// A Sealed version refuses a file whose checksum is 0 or missing, although kubelets accept such a file of the CPU manager. To accept
+// it too, use [Version.Verified] instead.
 func (v Version[T]) Detect(file []byte) (Document, error) {
 	links := v.chain().Links()
 	for _, link := range links {

@@ -102,6 +102,15 @@ func TestWarningOfGuessedForms(t *testing.T) {
 			t.Errorf("%s: got %q, want one warning about %s", tt.name, tt.logged, tt.fields)
 		}
 	}
+
+	type named struct {
+		Pods map[string]header `json:",omitempty"`
+		Sum  checksum.Checksum
+	}
+	logged := logOfWriting(t, &named{}, func(c **named) *checksum.Checksum { return &(*c).Sum })
+	if want := "if len((*c).Pods) == 0 { (*c).Pods = map[string]header{} }"; !strings.Contains(logged, want) {
+		t.Errorf("got %q, want the code %q", logged, want)
+	}
 }
 
 func TestSealedWritesTheCPUFileOfAnIdleKubelet(t *testing.T) {

@@ -18,7 +18,7 @@
 //	doc, err = v3.EncodeAs("v1", value) // doc.JSON has the bytes that release 1 writes
 //
 // If a type has a map or slice with the tag omitempty, as the kubelet's types do, the function that you pass to [Version.Sealed]
-// must also say whether that field is nil or empty.
+// must also set that field when it has no elements.
 //
 // If a type contains a checksum, mark its version with one of these methods:
 //
@@ -59,8 +59,8 @@ func First[T any](name string) Version[T] { return Version[T](chain.First[T](nam
 // type keeps its content in such a field, unpack the content in the function that you pass to [Version.Verified]. Otherwise down
 // produces a valid file without that content.
 //
-// If up or down returns a [Version.Verified] version, it must seal its result: it sets that type's checksum with Names.Seal. Both
-// leave the checksum of a [Version.Sealed] version alone.
+// If up or down returns a [Version.Verified] version, it must seal its result: it sets that type's checksum with Names.Seal. They
+// need not set the checksum of a [Version.Sealed] version.
 func Next[Old, New any](before Version[Old], name string, up func(Old) (New, error), down func(New) Old) Version[New] {
 	return Version[New](chain.Next(before.chain(), name, up, down))
 }

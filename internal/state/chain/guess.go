@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"reflect"
+	"regexp"
 	"strings"
 	"sync"
 
@@ -43,12 +44,15 @@ func (v Version[T]) warnOfGuesses(written []byte) {
 	if typ != reflect.TypeFor[T]() {
 		example = "(*c)." + paths[0]
 	}
-	slog.Warn(fmt.Sprintf("migrate: the old program may reject files of version %s (%s), "+
+	// The example is meant for the type's own package, where that package's name is not written.
+	ownPackage, _, _ := strings.Cut(typ.String(), ".")
+	exampleType := regexp.MustCompile(`\b`+regexp.QuoteMeta(ownPackage)+`\.`).ReplaceAllString(guessed[0].Type.String(), "")
+	slog.Warn(fmt.Sprintf("migrate: other programs may reject files of version %s (%s), "+
 		"because Sealed has to guess whether these omitempty fields are nil or empty: %s. "+
 		"Set each field in the function sum that you pass to Sealed. "+
-		"If the old program makes the field before it decodes, as the kubelet does, write: if len(%[4]s) == 0 { %[4]s = %[5]s{} }. "+
-		"Otherwise, assign nil there.",
-		v.Name(), typ, strings.Join(paths, ", "), example, guessed[0].Type))
+		"If the file's reader initializes the field before it decodes, as the kubelet does, write: if len(%[4]s) == 0 { %[4]s = %[5]s{} }. "+
+		"If the reader does not, assign nil instead.",
+		v.Name(), typ, strings.Join(paths, ", "), example, exampleType))
 }
 
 // guessedFields returns the omitted maps and slices whose form sum does not set. It gives sum two values that are decoded from
