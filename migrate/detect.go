@@ -40,15 +40,15 @@ import (
 //		return &c.Checksum
 //	}
 //
-// Otherwise Sealed has to guess. It treats an omitted slice as nil. It reads both forms of an omitted map. When it writes, it treats
-// omitted maps as nil. But if your value has such a map that is empty and not nil, it treats all of them as empty.
+// Otherwise Sealed has to guess. An omitted slice then counts as nil. For an omitted map, Sealed accepts both checksums, and writes
+// that of nil. But if your value has such a map that is empty and not nil, all omitted maps count as empty. The maps of a type with
+// its own JSON methods are left as those methods decode them.
 //
 // When a version is first written, Sealed calls sum with made-up values to find the fields that it has to guess. It names them in a
 // warning to log/slog, at most once per process for a type. If sum panics on those values, there is no warning.
 //
 // In all other respects, the checksum covers the value as encoding/json decodes it. So an omitted field within an element of a map,
-// slice or array counts as nil unless sum initializes it. So does an omitted field of a type that has its own JSON methods. Sealed
-// does not warn of these fields.
+// slice or array counts as nil unless sum initializes it. Sealed does not warn of such a field.
 //
 // Store times in UTC, and quantities as strings. The comment of package checksum says why.
 func (v Version[T]) Sealed(names checksum.Names, sum func(*T) *checksum.Checksum) Version[T] {

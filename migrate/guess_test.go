@@ -1,6 +1,7 @@
 package migrate_test
 
 import (
+	"encoding/json"
 	"errors"
 	"log"
 	"os"
@@ -22,6 +23,16 @@ func logOfWriting[T any](t *testing.T, value T, sum func(*T) *checksum.Checksum)
 		must(t, err)
 	}
 	return logged.String()
+}
+
+type selfDecoding struct {
+	Map map[string]int `json:",omitempty"`
+	Sum checksum.Checksum
+}
+
+func (c *selfDecoding) UnmarshalJSON(data []byte) error {
+	type plain selfDecoding
+	return json.Unmarshal(data, (*plain)(c))
 }
 
 func TestWarningOfGuessedForms(t *testing.T) {
@@ -88,6 +99,7 @@ func TestWarningOfGuessedForms(t *testing.T) {
 		})},
 		{"nested in a pointer", "Inner.Map, Inner.Slice, Pointer.Map, Pointer.Slice",
 			logOfWriting(t, &nested{}, func(c **nested) *checksum.Checksum { return &(*c).Sum })},
+		{"its own JSON method", "Map", logOfWriting(t, selfDecoding{}, func(c *selfDecoding) *checksum.Checksum { return &c.Sum })},
 		{"nothing to guess", "", logOfWriting(t, certain{}, func(c *certain) *checksum.Checksum { return &c.Sum })},
 		{"sum panics on a zero value", "lists.Map, lists.Slice",
 			logOfWriting(t, needsHeader{full, &header{}}, func(c *needsHeader) *checksum.Checksum { return &c.Header.Sum })},

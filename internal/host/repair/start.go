@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -40,20 +39,12 @@ func (j *Job) startService(ctx context.Context) (err error) {
 		return nil
 	}
 	// The steps are chosen only now, because systemd may go on restarting the kubelet while the operator takes them.
-	var recovery []string
 	if startErr, ok := errors.AsType[*StartError](err); ok && !startErr.TimedOut {
-		recovery, _ = j.findNewRisks(ctx)
-	}
-	if constraints, _ := j.Service.Constraints(ctx); constraints.Staleness != host.Fresh {
-		err = fmt.Errorf("%w\na file of %s has changed since systemd loaded it, which may be the cause", err, j.Service.Name())
-		if reload := Systemctl("daemon-reload"); !slices.Contains(recovery, reload) {
-			recovery = append(recovery, reload)
+		if recovery, _ := j.findNewRisks(ctx); len(recovery) > 0 {
+			return &advisedError{err, j.recoveryAdvice(recovery)}
 		}
 	}
-	if len(recovery) == 0 {
-		return err
-	}
-	return &advisedError{err, j.recoveryAdvice(recovery)}
+	return err
 }
 
 // leftStoppedError says that the job does not start the kubelet because of harm to pods, and which steps bring it back.

@@ -15,7 +15,7 @@ import (
 // warnedTypes has the types for which warnOfGuesses has logged its warning.
 var warnedTypes sync.Map
 
-// warnOfGuesses logs a warning if a Sealed version has to guess whether an omitted map or slice is nil or empty. It is no error,
+// warnOfGuesses logs a warning if a Sealed version has to guess whether an omitted map or slice is nil or empty. That is not an error,
 // because the guess is right for some programs. written is a document of that version.
 func (v Version[T]) warnOfGuesses(written []byte) {
 	if v.seal.examined.Swap(true) {
@@ -51,7 +51,7 @@ func (v Version[T]) warnOfGuesses(written []byte) {
 		"because Sealed has to guess whether these omitempty fields are nil or empty: %s. "+
 		"Set each field in the function sum that you pass to Sealed. "+
 		"If the file's reader initializes the field before it decodes, as the kubelet does, write: if len(%[4]s) == 0 { %[4]s = %[5]s{} }. "+
-		"If the reader does not, assign nil instead.",
+		"If the reader leaves the field nil, use nil in place of the empty value. Skip a field if a pointer to it is nil.",
 		v.Name(), typ, strings.Join(paths, ", "), example, exampleType))
 }
 

@@ -15,8 +15,8 @@ type OmittedField struct {
 	index []int
 }
 
-// OmittedFields returns the fields of T whose form a program can choose before it decodes. Like [MakeOmittedMaps], it follows only
-// structs and pointers.
+// OmittedFields returns the fields of T whose form a program can choose before it decodes. It follows only structs and pointers,
+// because a program cannot prepare the elements of maps and slices.
 func OmittedFields[T any]() (all []OmittedField) {
 	pointers := 0
 	var search func(p *plan, prefix string, index []int, enclosing []*plan)
@@ -25,7 +25,7 @@ func OmittedFields[T any]() (all []OmittedField) {
 			pointers++
 			p = p.elem
 		}
-		if p.marshals || p.unmarshals || slices.Contains(enclosing, p) {
+		if slices.Contains(enclosing, p) {
 			return
 		}
 		for i, f := range p.fields {
