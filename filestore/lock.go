@@ -125,7 +125,9 @@ func (s *Store) tryLock(path string) (File, error) {
 	if locked {
 		return f, nil
 	}
-	if err != nil && how == created { // a file that was already there may be another process's lock
+	// A file that was already there may be another process's lock. So may a new one, but only if that process has come in just now
+	// and locks work for it.
+	if err != nil && how == created {
 		s.unlock(f, path)
 		return nil, err
 	}

@@ -28,7 +28,7 @@ func isRemovalRequest(err error) bool {
 func (s *Store) updateWithoutLockFile(ctx context.Context, key string, change func(old []byte) ([]byte, error), noLockFile error) error {
 	unlock, err := s.lockValue(ctx, key, s.fs.Open)
 	if errors.Is(err, syscall.EBADF) {
-		// NFSv4 needs a file that is open for writing. That comes second, because an overlay would need room for a copy of the file.
+		// NFSv4 needs a file that is open for writing. The first attempt avoids that, because an overlay would copy the file.
 		unlock, err = s.lockValue(ctx, key, func(path string) (File, error) { return s.fs.OpenFile(path, os.O_RDWR, 0) })
 	}
 	if err != nil {
