@@ -37,12 +37,12 @@ func (r *reader) readOutage(ctx context.Context) {
 
 // findOutage reports whether the kubelet of a running system is down although it should run, and how that shows:
 //
-//   - AwaitsReload: its systemd unit has failed, and systemd may start it again with outdated settings.
+//   - AwaitsReload: its systemd unit has failed, and systemd would start it again with outdated settings.
 //   - Failed: its systemd unit has failed, and none of its files has changed since.
 //   - Absent: the unit's status is unknown, and pods run although there is no kubelet process.
 //   - NoOutage: none of these applies, or ckpt cannot tell.
 //
-// It also notes in the snapshot whether the unit has been stopped.
+// It also notes in the snapshot whether the unit has been stopped, or touched since its load.
 func (r *reader) findOutage(ctx context.Context) node.Outage {
 	isRunningSystem := r.snap.Live && r.opts.Archive == nil
 	if !isRunningSystem || r.snap.Service == "" || r.snap.Kubelet.Running {
@@ -53,15 +53,13 @@ func (r *reader) findOutage(ctx context.Context) node.Outage {
 		status = r.opts.AskService(ctx, r.opts.Root, r.snap.Service)
 	}
 	r.snap.Kubelet.Stopped = status != nil && status.Stopped
+	r.snap.Kubelet.UnitTouched = status != nil && status.Staleness == Touched
 	seesProcesses := exists(r.files.root, "/proc/1/comm")
 	noKubeletProcess := seesProcesses && r.snap.Process == nil
 	switch {
 	case status != nil && status.Failed && status.Staleness == Stale:
 		return node.AwaitsReload
 	case status != nil && status.Failed && !r.changedSinceFailure(status.Since):
-		if status.Staleness == Touched {
-			return node.AwaitsReload
-		}
 		return node.Failed
 	case status == nil && noKubeletProcess && r.snap.Running.HasRunningPods():
 		return node.Absent

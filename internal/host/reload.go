@@ -38,7 +38,7 @@ const (
 	Stale
 )
 
-// CompareWithDisk compares the unit with its files on the node at root. In doubt, it believes u.AsksForReload.
+// CompareWithDisk compares the unit with its files on the node at root. In doubt, the unit is Stale only if systemd asks for a reload.
 func (u LoadedUnit) CompareWithDisk(root string) Staleness {
 	opts := Options{Root: root}
 	files := nodeFiles{root: opts.plainFiles()}
@@ -62,7 +62,7 @@ func (u LoadedUnit) CompareWithDisk(root string) Staleness {
 	if (mayHaveChanged || u.AsksForReload) && seesAllFiles && units.StartDiffers(u.Name, u.Start) {
 		return Stale
 	}
-	if !loaded.IsZero() && service.File != "" && slices.ContainsFunc(onDisk, func(file string) bool { return files.editedSince(file, loaded) }) {
+	if !loaded.IsZero() && slices.ContainsFunc(onDisk, func(file string) bool { return files.editedSince(file, loaded) }) {
 		return Touched
 	}
 	return Fresh
@@ -88,16 +88,23 @@ func (u LoadedUnit) loadTime(files nodeFiles) time.Time {
 
 const generatorDir = "/run/systemd/generator" // there are also generator.early and generator.late
 
-// isWrittenBySystemd reports whether a path needs no reload, although it is newer than the load. Generators run during a reload,
-// and systemctl set-property applies its drop-ins at once.
-func isWrittenBySystemd(path string) bool {
-	return strings.HasPrefix(path, generatorDir) || strings.Contains(path, "/systemd/system.control")
-}
+// isGenerated reports whether a path belongs to a generator. Generators run during a reload, so their files are newer than its start.
+func isGenerated(path string) bool { return strings.HasPrefix(path, generatorDir) }
 
-// editedSince reports whether the file itself is known to have changed since t.
+// editedSince reports whether a file of a unit has changed since t. Unlike touchedSince, it is false in doubt, and ignores the
+// directories that other units share.
 func (f nodeFiles) editedSince(file string, t time.Time) bool {
-	info, err := f.root.Stat(file)
-	return err == nil && info.Mode().IsRegular() && !isWrittenBySystemd(file) && input.ChangeTime(info).After(t)
+	if isGenerated(file) || strings.Contains(file, "/system.control/") { // systemctl set-property applies its files at once
+		return false
+	}
+	link, linkErr := f.root.Lstat(file)
+	target, targetErr := f.root.Stat(file)
+	dir, dirErr := f.root.Stat(path.Dir(file))
+	if linkErr != nil || targetErr != nil || dirErr != nil || !target.Mode().IsRegular() {
+		return false
+	}
+	dirWasMoved := path.Ext(path.Dir(file)) == ".d" && input.ChangeTime(dir).After(t) && !dir.ModTime().After(t)
+	return dirWasMoved || input.ChangeTime(link).After(t) || input.ChangeTime(target).After(t)
 }
 
 // isSamePath reports whether two paths of the node are equal once their links are resolved.
@@ -122,7 +129,7 @@ func (f nodeFiles) touchedSince(file string, t time.Time) bool {
 		changed := input.ChangeTime(info)
 		// A new entry sets both times of a directory, whereas moving the directory sets only its change time.
 		onlyEntriesChanged := len(names) > 0 && info.IsDir() && changed.Equal(info.ModTime())
-		if !changed.Before(t) && !onlyEntriesChanged && !isWrittenBySystemd(current) {
+		if !changed.Before(t) && !onlyEntriesChanged && !isGenerated(current) {
 			return true
 		}
 		switch target := f.root.Readlink(current); {

@@ -90,6 +90,8 @@ type Kubelet struct {
 	Outage              Outage
 	// Stopped is set if systemd reports that the kubelet's unit has been stopped. Archives do not record that.
 	Stopped bool
+	// UnitTouched is set if the unit has failed, and one of its files has changed since the load. The change may be harmless.
+	UnitTouched bool
 }
 
 // Outage is evidence that a kubelet should run and does not. There is no outage while the kubelet is being started, or

@@ -12,6 +12,7 @@ const (
 	withLoadedCommand = `start="$(sed -n 's/^ExecStart=//p' $unit) \$EXTRA"
 printf 'Environment=EXTRA=--v=1\nExecStart=\nExecStart=%s\n' "$start" >>$dropins/20-site.conf
 printf '%s\n' NeedDaemonReload=no Environment=EXTRA=--v=1 "ExecStart={ path=${start%% *} ; argv[]=$start ; ignore_errors=no }" >>kubelet
+touch -t 200001010000 $dropins/20-site.conf; cp -p $dropins/20-site.conf host/opt/same.conf
 restore() { sed "$1" $dropins/20-site.conf >backup; touch -t 200001010000 backup; mv backup $dropins/20-site.conf; }`
 
 	otherFlag     = `restore 's/$EXTRA/--v=2/'`
@@ -54,10 +55,12 @@ func TestFailedStartMentionsAReloadOnlyAfterAChange(t *testing.T) {
 		edit    string
 		changed bool
 	}{
-		"another setting":     {otherSetting, true},
-		"an older systemd":    {olderSystemd + otherSetting, true},
-		"a generator's files": {generated, false},
-		"a directory's mode":  {"chmod 755 host/etc", false},
+		"another setting":        {otherSetting, true},
+		"an older systemd":       {olderSystemd + otherSetting, true},
+		"a directory moved back": {"mv $dropins aside; mv aside $dropins", true},
+		"a new link":             {"ln -sf /opt/same.conf $dropins/20-site.conf", true},
+		"a generator's files":    {generated, false},
+		"a directory's mode":     {"chmod 755 host/etc", false},
 	} {
 		expect := func(t *testing.T, line string, code int) {
 			if c.changed {
@@ -67,8 +70,9 @@ func TestFailedStartMentionsAReloadOnlyAfterAChange(t *testing.T) {
 			}
 		}
 		t.Run("verify after "+title, func(t *testing.T) {
-			afterOtherUnitIsEnabled(t, failedAMinuteAgo, false, withLoadedCommand, c.edit)
+			afterOtherUnitIsEnabled(t, "failed failed", false, withLoadedCommand, c.edit)
 			expect(t, "verify --root host", exitUndecided)
+			says(t, "verify --root host", exitUndecided, notTheReason)
 		})
 		t.Run("fix after "+title, func(t *testing.T) {
 			afterOtherUnitIsEnabled(t, "active running", true, withLoadedCommand, c.edit)

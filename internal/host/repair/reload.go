@@ -8,10 +8,10 @@ import (
 )
 
 // staleness asks systemd what it has loaded for the unit, and compares that with the files on disk. asksForReload is the unit's
-// NeedDaemonReload. A query that fails leaves its part of the answer empty, and the comparison then goes by asksForReload.
+// NeedDaemonReload. If systemd does not answer, the unit is stale only if asksForReload is set.
 func staleness(ctx context.Context, unit string, asksForReload bool) host.Staleness {
 	if asksForReload {
-		// From systemd 255, all units ask once any unit is enabled, disabled or masked without a reload, as snapd does.
+		// From systemd 255, all units have that property if one unit is enabled, disabled or masked without a reload, as by snapd.
 		// init.scope shows that, because it has no unit file that could change.
 		if scope, _ := unitProperties(ctx, "init.scope", "NeedDaemonReload"); scope["NeedDaemonReload"] != "yes" {
 			return host.Stale

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -31,7 +32,7 @@ func (j *Job) startService(ctx context.Context) (err error) {
 	j.Progress("the kubelet to come up") // tells the user what the job is waiting for
 	if err := retry(func() error { return j.Service.Start(ctx, j.Steps.Dependents) }); err != nil {
 		err = fmt.Errorf("the kubelet could not be started: %w", err)
-		return &advisedError{err, "repeat your ckpt command, or start the kubelet with: " + j.StartCommand()}
+		return j.withReloadHint(ctx, &advisedError{err, "repeat your ckpt command, or start the kubelet with: " + j.StartCommand()})
 	}
 	j.Applied.Seen, err = j.waitUntilUp(ctx)
 	if err == nil {
@@ -41,8 +42,16 @@ func (j *Job) startService(ctx context.Context) (err error) {
 	// The steps are chosen only now, because systemd may go on restarting the kubelet while the operator takes them.
 	if startErr, ok := errors.AsType[*StartError](err); ok && !startErr.TimedOut {
 		if recovery, _ := j.findNewRisks(ctx); len(recovery) > 0 {
-			return &advisedError{err, j.recoveryAdvice(recovery)}
+			err = &advisedError{err, j.recoveryAdvice(recovery)}
 		}
+	}
+	return j.withReloadHint(ctx, err)
+}
+
+// withReloadHint adds a last step to the error of a failed start, if a file of the unit has changed since the load.
+func (j *Job) withReloadHint(ctx context.Context, err error) error {
+	if constraints, _ := j.Service.Constraints(ctx); constraints.Staleness != host.Fresh {
+		return fmt.Errorf("%w\n%s", err, assess.ReloadHint(j.Service.Name()))
 	}
 	return err
 }

@@ -10,14 +10,14 @@ import (
 var (
 	shownCommand     = regexp.MustCompile(`(?m)^ExecStart=\{ path=(\S+) ; argv\[\]=\S+(.*) ; ignore_errors=`)
 	shownEnvironment = regexp.MustCompile(`(?m)^Environment=(.*)`)
-	shownEnvFile     = regexp.MustCompile(`(?m)^EnvironmentFiles=(.*) \(ignore_errors=`)
+	shownEnvFile     = regexp.MustCompile(`(?m)^EnvironmentFiles?=(.*) \(ignore_errors=`)
 
 	anySpecifier = regexp.MustCompile(`%[%[:alnum:]]`)
 	anyVariable  = regexp.MustCompile(`\$\{?(\w+)`)
 	quoting      = strings.NewReplacer(`"`, "", `'`, "", `\`, "")
 )
 
-// StartDiffers reports whether systemd would certainly start a service with another command line than the files on disk describe.
+// StartDiffers reports whether systemd would certainly start a service with a command line that differs from the one on disk.
 // shown is the output of systemctl show for ExecStart, Environment and EnvironmentFiles. In doubt, the result is false.
 func (u *Units) StartDiffers(name, shown string) bool {
 	disk := u.newLoader(name)
@@ -62,24 +62,23 @@ func (u *Units) variablesDiffer(disk *loader, args, shown string) bool {
 		return false
 	}
 	loaded := u.newLoader(disk.Name)
-	for rest := strings.Trim(environment[1], space); rest != ""; {
+	// Older versions of systemd hide a variable whose value has a space.
+	visible := strings.ReplaceAll(environment[1], "[unprintable]", "")
+	for rest := strings.Trim(visible, space); rest != ""; {
 		var word string
 		word, rest, _ = cutWord(rest, inCommand) // after an error, word is empty
 		name, value, ok := strings.Cut(word, "=")
 		if !ok || !variableName.MatchString(name) {
-			return false // older versions of systemd hide a value with spaces, or do not quote it
+			return false // still older versions do not quote such a value
 		}
 		loaded.setVariable(name, Word{Text: value})
 	}
-	var envFiles []setting
 	for _, file := range shownEnvFile.FindAllStringSubmatch(shown, -1) {
-		envFiles = append(envFiles, setting{value: file[1]})
+		loaded.readEnvFiles(setting{value: file[1]})
 	}
-	if envFiles == nil { // older versions of systemd show them under another name
-		envFiles = disk.settings["EnvironmentFile"]
+	for _, s := range disk.settings["UnsetEnvironment"] {
+		loaded.applyUnsetEnvironment(s)
 	}
-	loaded.settings["EnvironmentFile"], loaded.settings["UnsetEnvironment"] = envFiles, disk.settings["UnsetEnvironment"]
-	loaded.loadEnvironment()
 	disk.loadEnvironment()
 
 	hasUnknownPath := slices.ContainsFunc(disk.Absent, func(f EnvFile) bool { return anySpecifier.MatchString(f.Path) })
@@ -88,7 +87,10 @@ func (u *Units) variablesDiffer(disk *loader, args, shown string) bool {
 	}
 	for _, variable := range anyVariable.FindAllStringSubmatch(args, -1) {
 		name := variable[1]
-		if disk.Uncertain[name] == nil && loaded.Uncertain[name] == nil && wordsDiffer(disk.Env[name].Text, loaded.Env[name].Text) {
+		value, isSet := loaded.Env[name]
+		mayBeHidden := !isSet && visible != environment[1]
+		isCertain := !mayBeHidden && disk.Uncertain[name] == nil && loaded.Uncertain[name] == nil
+		if isCertain && wordsDiffer(disk.Env[name].Text, value.Text) {
 			return true
 		}
 	}

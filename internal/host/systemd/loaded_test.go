@@ -24,7 +24,10 @@ func FuzzStartDiffers(f *testing.F) {
 		{"Environment=X=--a" + usesX, "/k $X", "Environment=", true},
 		{"ExecStart=/k --a=${X}", "/k --a=${X}", "Environment=X=1", true},
 		{"EnvironmentFile=/two" + usesX, "/k $X", showsOne, true},
+		{"EnvironmentFile=/one" + usesX, "/k $X", "Environment=", true},
+		{`Environment="Y=a b" X=1` + usesX, "/k $X", "Environment=[unprintable] X=2", true},
 
+		{"EnvironmentFile=/one" + usesX, "/k $X", "Environment=\nEnvironmentFile=/one (ignore_errors=no)", false},
 		{"ExecStart=-//k \\\n  'a  b' --c=\"d\" \\; \\x41 \"\" $$", "/k a  b --c=d ; A  $$", "", false},
 		{"ExecStart=@/k name --a", "name --a", "", false},
 		{"ExecStart=k --a", "/k --a", "", false},

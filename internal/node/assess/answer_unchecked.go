@@ -30,7 +30,7 @@ func qualifiedAnswerFor(s *Scenario) Answer {
 func (an answerer) qualifyByOutage(a *Answer) {
 	n := an.Node
 	aboutPresentKubelet := !an.Planned && an.File == "" && n.Only == ""
-	if n.Kubelet.Outage == node.NoOutage || !aboutPresentKubelet {
+	if !aboutPresentKubelet || (n.Kubelet.Outage == node.NoOutage && !n.Kubelet.UnitTouched) {
 		return
 	}
 	if a.hasFound(finding.ResizeCrash) { // a state file may well be the reason
@@ -47,6 +47,9 @@ func (an answerer) qualifyByOutage(a *Answer) {
 		a.Notes = append(a.Notes, "the kubelet is not running, and its state files are not the reason; to see why: "+readLog)
 	case n.Kubelet.Outage == node.Failed:
 		an.reportFailedService(a, readLog)
+	}
+	if n.Kubelet.UnitTouched {
+		a.Notes = append(a.Notes, ReloadHint(n.Service))
 	}
 }
 

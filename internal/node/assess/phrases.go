@@ -180,6 +180,11 @@ const ApplyOtherSettings = "give the kubelet the settings that your flags descri
 // reloadCommand makes systemd read its units again. Until then, it starts the kubelet with the old command line.
 const reloadCommand = "sudo systemctl daemon-reload"
 
+// ReloadHint is the advice for a unit that has failed after a change of its files, if that change may be harmless.
+func ReloadHint(unit string) string {
+	return "a file of " + unit + " may have changed since systemd loaded it; if the kubelet keeps failing, run: " + reloadCommand
+}
+
 // reloadAfterEditOf returns the words that end an instruction to edit a file. They are "" unless the file belongs to a unit.
 func reloadAfterEditOf(file string) string {
 	if !node.IsUnitFile(file) {
