@@ -1,6 +1,8 @@
 package command
 
 import (
+	"bytes"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,18 +22,22 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
-// endsLikeCopy matches names such as cpu_manager_state and cpu_manager_state.bak. It does not match cpu_manager_state.prom, which is
-// a likely name for an answer.
-var endsLikeCopy = lazyregexp.New(`(?i)(_state|_checkpoint|bak|backup|old|orig|copy|save|saved|broken|corrupt|[~)\d])$`)
+var (
+	// endsLikeCopy matches names such as cpu_manager_state.1 and cpu_manager_state.bak. It does not match cpu_manager_state.prom,
+	// which is a likely name for an answer.
+	endsLikeCopy = lazyregexp.New(`(?i)(_state|_checkpoint|bak|backup|old|orig|copy|save|saved|broken|corrupt|[~)])[\W\d_]*$`)
+	endsInDigit  = lazyregexp.New(`\d$`)
+)
 
 // whyToKeep returns the reason why --write must not replace file, such as "a backup". It returns "" if the file may be replaced.
 // paths are the arguments of the command.
 func whyToKeep(cmd *cobra.Command, paths []string, file string) string {
-	name := filepath.Base(file)
+	name, fullPaths := filepath.Base(file), absolutePaths(file)
+	// These names are refused even for a new file, because a program would read the answer as its own data.
 	switch {
-	case kubelet.KindOfName(name) != "" && endsLikeCopy().MatchString(name):
-		return "a state file of the kubelet, or a copy of one"
-	case dradriver.DriverAt(file) != "":
+	case slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool { return filepath.Base(f.Name) == name }):
+		return "a state file of the kubelet"
+	case slices.ContainsFunc(fullPaths, func(path string) bool { return dradriver.DriverAt(filepath.ToSlash(path)) != "" }):
 		return "the checkpoint of another program"
 	case strings.Contains(name, rewrite.BackupMark):
 		return "a backup"
@@ -49,7 +55,7 @@ func whyToKeep(cmd *cobra.Command, paths []string, file string) string {
 	// An earlier answer may quote a piece of a state file. So a piece counts as a copy only if the file starts like JSON.
 	isDamagedCopy := judged.Pasted != nil || (judged.Readable != nil && fileType == sniff.JSON)
 	switch {
-	case judged.Verdict.Kind != kubelet.Unknown, isDamagedCopy:
+	case judged.Verdict.Kind != kubelet.Unknown, isDamagedCopy, isNamedLikeCopy(name, blob):
 		return "a copy of a state file"
 	case judged.Driver != nil, judged.IsProgramState:
 		return "the checkpoint of another program"
@@ -59,12 +65,36 @@ func whyToKeep(cmd *cobra.Command, paths []string, file string) string {
 		return "a record of ckpt fix"
 	case finding.First(judged.Verdict.Findings, finding.KubeletConfig) != nil:
 		return "a configuration of the kubelet"
-	case host.IsUsedByKubelet(file):
+	case slices.ContainsFunc(fullPaths, host.IsUsedByKubelet):
 		return "used by the kubelet of its node"
 	case isInput(cmd, paths, file):
 		return "an input of this command"
 	}
 	return ""
+}
+
+// isNamedLikeCopy recognises a copy of a state file even if blob, its content, is badly damaged.
+func isNamedLikeCopy(name string, blob []byte) bool {
+	if kubelet.KindOfName(name) == "" {
+		return false
+	}
+	// A name such as cpu_manager_state.node1 suits an answer too. Every answer ends with a newline, and no kubelet writes one.
+	mayBeAnswer := bytes.HasSuffix(blob, []byte("\n"))
+	return endsLikeCopy().MatchString(name) || (endsInDigit().MatchString(name) && !mayBeAnswer)
+}
+
+// absolutePaths returns the absolute path of file, before and after the links to its directory are resolved. Either path may show
+// whose file it is.
+func absolutePaths(file string) []string {
+	if workDir, err := os.Getwd(); err == nil && !filepath.IsAbs(file) {
+		file = workDir + string(filepath.Separator) + file // filepath.Join would misread ".." after a link
+	}
+	paths := []string{filepath.Clean(file)}
+	dir, name := filepath.Split(file)
+	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
+		paths = append(paths, filepath.Join(resolved, name))
+	}
+	return slices.Compact(paths)
 }
 
 // isInput reports whether one of paths or a flag names file, or names a directory whose files the command reads.

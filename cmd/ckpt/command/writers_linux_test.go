@@ -138,3 +138,43 @@ func TestWriteRefusesItsInputs(t *testing.T) {
 		says(t, "verify --write ./host/conf.d/in "+line, exitUsage, "is an input of this command")
 	}
 }
+
+func TestWriteTellsReportsFromCopies(t *testing.T) {
+	dir := t.TempDir() + "/"
+	write := "verify " + validMemoryFile + " --write " + dir
+	for _, report := range []string{"cpu_manager_state-report-20270101", "cpu_manager_state.node1"} {
+		says(t, write+report, exitGood)
+		says(t, write+report, exitGood)
+		setContent(t, dir+report, "\x00\x00")
+		says(t, write+report, exitUsage, "a copy of a state file")
+	}
+	for _, name := range []string{"cpu_manager_state.1", "cpu_manager_state.bak2", "cpu_manager_state(1)", "node1-cpu_manager_state"} {
+		says(t, write+name, exitGood)
+		setContent(t, dir+name, "damaged\n")
+		says(t, write+name, exitUsage, "a copy of a state file")
+	}
+	says(t, write+"cpu_manager_state", exitUsage, "a state file of the kubelet")
+	says(t, write+"kubelet_internal_checkpoint", exitUsage, "a state file of the kubelet")
+}
+
+func TestWriteProtectsAFileUnderAnyPath(t *testing.T) {
+	valid, _ := filepath.Abs(validMemoryFile)
+	dir := t.TempDir()
+	driver, unit := dir+"/plugins/gpu.example.com", dir+"/node/"+kubeletUnit
+	newFakeNode(t).Write(dir + "/node")
+	err := errors.Join(os.MkdirAll(driver+"/sub", 0o755), os.Symlink(driver, dir+"/driver"), os.Symlink(driver+"/sub", dir+"/sub"),
+		os.MkdirAll(filepath.Dir(unit), 0o755), os.Symlink(filepath.Dir(unit), dir+"/units"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	setContent(t, unit, "[Service]\nExecStart=/usr/bin/kubelet\n")
+	says(t, "verify "+valid+" --write "+dir+"/units/kubelet.service", exitUsage, "used by the kubelet")
+	for workDir, name := range map[string]string{
+		driver: "checkpoint.json", dir + "/plugins": "gpu.example.com/checkpoint.json",
+		dir: "driver/checkpoint.json", dir + "/driver": "checkpoint.json", dir + "/sub": "../checkpoint.json",
+	} {
+		setContent(t, driver+"/checkpoint.json", `{"checksum":1,"v1":{"prep`)
+		t.Chdir(workDir)
+		says(t, "verify "+valid+" --write "+name, exitUsage, "the checkpoint of another program")
+	}
+}
