@@ -15,6 +15,7 @@ import (
 // ended with it.
 func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match) {
 	all = slices.DeleteFunc(all, r.isAccidental)
+	all = slices.DeleteFunc(all, r.isOfOtherManager)
 	all = withoutWordsOfDrivers(all)
 	slices.SortStableFunc(all, mostInformativeFirst)
 	for _, m := range all {
@@ -25,6 +26,15 @@ func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match)
 		}
 	}
 	return chosen
+}
+
+// isOfOtherManager reports whether m lacks its manager's prefix, and the record points to another manager.
+func (r *record) isOfOtherManager(m match) bool {
+	if m.omittedManager == "" {
+		return false
+	}
+	namesOnlyOthers := r.stateFile() != "" && !r.hasWords(m.omittedManager)
+	return namesOnlyOthers || (m.entry.IsOwn != nil && !m.entry.IsOwn(r.read(m).Values))
 }
 
 // withoutWordsOfDrivers drops the matches that a message about a claim merely quotes, unless they are about claims too. For
@@ -57,6 +67,10 @@ func (r *record) isGenuine(m match, all []match, who speaker, isFatal bool) bool
 	isAboutKubelet := m.effect == message.Stops || m.effect == message.Ignores
 	isByOtherProgram := who == kubectl || who == otherProgram
 	if isAboutKubelet && isByOtherProgram {
+		return false
+	}
+	isShortened := m.omittedManager != "" || (m.isShort && !r.isTruncated)
+	if isShortened && who == otherProgram { // a program that passes on the kubelet's message has all of its words
 		return false
 	}
 	if m.effect == message.Stops && r.severity == 'W' { // a kubelet does not stop with a warning

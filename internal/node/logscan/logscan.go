@@ -325,7 +325,11 @@ func (r *record) fatalError() string {
 // addFinding records seen, one occurrence of a message. pod is the pod that it is about, or "". Occurrences with the
 // same meaning on the same host are counted in one finding.
 func (s *scanner) addFinding(seen Finding, pod string) {
-	key := fmt.Sprintln(seen.Entry.ID, seen.Effect, seen.Unattributed, seen.isSummary, seen.Newest.Host, seen.Entry.Say(seen.Values))
+	host := seen.Newest.Host
+	if isRoutine := seen.Effect == message.Harmless && seen.Entry.ID != message.ResizeWaits.ID; isRoutine {
+		host = "" // every host logs such lines, and they must not crowd out the faults
+	}
+	key := fmt.Sprintln(seen.Entry.ID, seen.Effect, seen.Unattributed, seen.isSummary, host, seen.Entry.Say(seen.Values))
 	f := s.findings[key]
 	if f == nil {
 		s.makeRoom()

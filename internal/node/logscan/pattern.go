@@ -44,7 +44,9 @@ type pattern struct {
 	effect message.Effect
 	// isShort is set if text is only the first words of a message, from Entry.Short. They identify it in a truncated line.
 	isShort bool
-	length  int // the number of letters and digits in all phrases
+	// omittedManager is set if text is a message without its prefix. It is the word in that prefix, such as "memorymanager".
+	omittedManager string
+	length         int // the number of letters and digits in all phrases, and in an omitted prefix
 	// phrases are the literal parts of the text. gaps[i] comes before phrases[i], and the last gap after all of them.
 	phrases [][]byte
 	gaps    []gap
@@ -92,6 +94,23 @@ func compile(text message.Text) *pattern {
 	return p
 }
 
+// compileEntry prepares all texts of an entry. People often quote a message without a prefix such as "[memorymanager]", so a text
+// with a prefix gets a second pattern.
+func compileEntry(entry *message.Entry) (patterns []*pattern) {
+	for i, text := range slices.Concat(entry.Texts, entry.Short) {
+		whole := compile(text)
+		whole.isShort = i >= len(entry.Texts)
+		patterns = append(patterns, whole)
+		if manager, rest := text.CutManager(); manager != "" {
+			bare := compile(rest)
+			bare.omittedManager, bare.isShort = manager, whole.isShort
+			bare.length = whole.length // so that it takes the same place among the other messages of a record
+			patterns = append(patterns, bare)
+		}
+	}
+	return patterns
+}
+
 // catalogueKey hashes the first four letters into the index under which the catalogue lists a message. letters must
 // have at least keyLength bytes, as the longest phrase of every message has.
 func catalogueKey(letters []byte) uint16 {
@@ -106,12 +125,9 @@ const keyLength = 4
 var catalogue = sync.OnceValue(func() [][]*pattern {
 	byKey := make([][]*pattern, 1<<16)
 	for _, topic := range message.Topics() {
-		for i, entry := range topic.Entries {
-			for j, text := range slices.Concat(entry.Texts, entry.Short) {
-				p := compile(text)
-				p.entry = &topic.Entries[i]
-				p.effect = topic.Effect
-				p.isShort = j >= len(entry.Texts)
+		for i := range topic.Entries {
+			for _, p := range compileEntry(&topic.Entries[i]) {
+				p.entry, p.effect = &topic.Entries[i], topic.Effect
 				k := catalogueKey(p.phrases[p.anchor])
 				byKey[k] = append(byKey[k], p)
 			}

@@ -118,6 +118,23 @@ func deriveCPUShortage(v Values) {
 	}
 }
 
+// deriveUnnamedResource sets {resource} if the message ends before that name.
+func deriveUnnamedResource(v Values) {
+	if v["resource"] == "" {
+		v["resource"] = "the requested resource"
+	}
+}
+
+// deriveDeviceShortage sets {shortage}, with the numbers of devices if the message has them.
+func deriveDeviceShortage(v Values) {
+	deriveUnnamedResource(v)
+	shortage := Text("the pod requests {requested} of {resource}, and the node has {free} free")
+	if v["requested"] == "" {
+		shortage = "too few devices of {resource} are free"
+	}
+	v["shortage"] = shortage.Fill(v)
+}
+
 // deriveShortage sets {shortage} to how much of a resource the pod requests and the node has left. It has no amounts if
 // the message lacks them, or if the node offers none of the resource.
 func deriveShortage(v Values) {

@@ -142,6 +142,11 @@ var otherRelease = Topic{Title: "The file is from another release", Effect: Stop
 
 const differs = `configured policy "{policy}" differs from state checkpoint policy "{recorded}"`
 
+// namesMemoryPolicy relies on the case of the name: the CPU manager's policies are none and static.
+func namesMemoryPolicy(v Values) bool {
+	return v["policy"] == "None" || v["policy"] == "Static" || v["policy"] == "BestEffort"
+}
+
 var changedConfig = Topic{Title: "The configuration has changed", Effect: Stops, Entries: []Entry{{
 	ID:    "cpu-policy-changed",
 	Texts: []Text{differs},
@@ -151,6 +156,7 @@ var changedConfig = Topic{Title: "The configuration has changed", Effect: Stops,
 }, {
 	ID:    "memory-policy-changed",
 	Texts: []Text{"[memorymanager] " + differs},
+	IsOwn: namesMemoryPolicy,
 	Says:  "memory_manager_state was written for policy {recorded}, but the configured policy is {policy}",
 	Cause: "memoryManagerPolicy was changed after the kubelet wrote the file",
 	Codes: codes(finding.PolicyChanged),
@@ -234,6 +240,11 @@ var harmless = Topic{Title: "Nothing is wrong", Effect: Harmless, Entries: []Ent
 	Texts: []Text{"Unable to get container claim info state {} unable to get"},
 	Says:  "the kubelet has no record of a claim that it was asked about, which is normal",
 	Cause: "a client of the pod resources API asked about a pod whose claim is not prepared yet, or is no longer prepared",
+}, {
+	ID:    "stale-state-removed",
+	Texts: []Text{"RemoveStaleState: removing container", "RemoveStaleState removing state"},
+	Says:  "the kubelet removes its record of a container whose pod is no longer active, which is normal",
+	Cause: "older kubelets log this clean-up as an error",
 }, ResizeWaits}}
 
 // ResizeWaits also replaces a message about a rejected pod if the log shows that only the pod's resize was denied.

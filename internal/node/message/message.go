@@ -35,6 +35,9 @@ type Entry struct {
 	// Short are the first words of some Texts, which identify the message in a truncated line. Only words that nothing
 	// else prints can be listed.
 	Short []Text
+	// IsOwn is needed if only a prefix such as "[memorymanager]" distinguishes a text from that of another entry. It reports
+	// whether a message without the prefix belongs to this entry.
+	IsOwn func(Values) bool
 	// Says is a clause that puts the message in plain words. It may use the values of the texts,
 	// those that Derive adds, and {file}, the state file that the line names.
 	Says Text
@@ -165,6 +168,17 @@ func (t Text) Split() (literals, names []string) {
 		names = append(names, m[1])
 	}
 	return placeholder.Split(string(t), -1), names
+}
+
+var managerPrefix = regexp.MustCompile(`^\[(\w+)\] `)
+
+// CutManager removes a prefix such as "[memorymanager] ". manager is the word in brackets, or "" if there is no prefix.
+func (t Text) CutManager() (manager string, rest Text) {
+	prefix := managerPrefix.FindStringSubmatch(string(t))
+	if prefix == nil {
+		return "", t
+	}
+	return prefix[1], t[len(prefix[0]):]
 }
 
 // Fill returns the text with each {name} replaced by the value of that name, or by [Omitted] if there is none.

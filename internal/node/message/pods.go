@@ -50,7 +50,7 @@ var rejectedForCPUsOrMemory = []Entry{{
 	ID: "too-little-numa-memory",
 	Texts: []Text{"[memorymanager] failed to get the default NUMA affinity, no NUMA nodes with enough memory is available",
 		"[memorymanager] failed to find NUMA nodes to extend the current topology hint",
-		"[memorymanager] failed to find the {} preferred hint"},
+		"[memorymanager] failed to find the default preferred hint", "[memorymanager] failed to find the extended preferred hint"},
 	Says:  "no NUMA node or group of NUMA nodes has enough free memory or hugepages",
 	Cause: "possibly other pods have the memory, or it is spread over NUMA nodes that cannot be combined because other pods use them",
 	Next:  fitsPod,
@@ -92,21 +92,27 @@ var rejectedForCPUsOrMemory = []Entry{{
 }}
 
 var rejectedForDevices = []Entry{{
-	ID:    "too-few-devices",
-	Texts: []Text{"requested number of devices unavailable for {resource}. Requested: {requested}, Available: {free}"},
-	Says:  "the pod requests {requested} of {resource}, and the node has {free} free",
-	Cause: "possibly other pods have the devices, some devices are unhealthy, or kubelet_internal_checkpoint still lists pods that are gone",
+	ID:     "too-few-devices",
+	Texts:  []Text{"requested number of devices unavailable for {resource}. Requested: {requested}, Available: {free}"},
+	Short:  []Text{"requested number of devices unavailable for {resource}", "requested number of devices unavailable"},
+	Says:   "{shortage}",
+	Derive: deriveDeviceShortage,
+	Cause:  "possibly other pods have the devices, some devices are unhealthy, or kubelet_internal_checkpoint still lists pods that are gone",
 }, {
-	ID:    "no-healthy-devices",
-	Texts: []Text{"no healthy devices present; cannot allocate unhealthy devices {resource}", "can't allocate unhealthy devices {resource}"},
-	Says:  "the node offers no healthy device of {resource}",
+	ID:     "no-healthy-devices",
+	Texts:  []Text{"no healthy devices present; cannot allocate unhealthy devices {resource}", "can't allocate unhealthy devices {resource}"},
+	Short:  []Text{"no healthy devices present"},
+	Says:   "the node offers no healthy device of {resource}",
+	Derive: deriveUnnamedResource,
 	Cause: "possibly the device plugin had not registered yet (as after a reboot), it keeps restarting, or all devices are unhealthy; " +
 		"recreate the pod once the plugin runs",
 }, {
-	ID:    "devices-turned-unhealthy",
-	Texts: []Text{"previously allocated devices are no longer healthy; cannot allocate unhealthy devices {resource}"},
-	Says:  "the pod's devices of {resource} are unhealthy or gone",
-	Cause: "the kubelet no longer lists these devices as healthy; recreate the pod so that it gets other devices",
+	ID:     "devices-turned-unhealthy",
+	Texts:  []Text{"previously allocated devices are no longer healthy; cannot allocate unhealthy devices {resource}"},
+	Short:  []Text{"previously allocated devices are no longer healthy"},
+	Says:   "the pod's devices of {resource} are unhealthy or gone",
+	Derive: deriveUnnamedResource,
+	Cause:  "the kubelet no longer lists these devices as healthy; recreate the pod so that it gets other devices",
 }, {
 	ID:    "plugin-not-registered",
 	Texts: []Text{"cannot allocate unregistered device {resource}", "can't allocate unregistered device {resource}", "unknown Device Plugin {resource}"},
