@@ -75,3 +75,8 @@ func TestDevicesOfGonePodAreSaidToBeFreed(t *testing.T) {
 		}
 	}
 }
+
+func TestRenamedDeviceWarnsOfARejection(t *testing.T) {
+	root, _ := nodeWithShares(t, fakenode.CachePod, []string{"card0"}, gpuShares(2))
+	says(t, "verify --root "+root, exitGood, "a new configuration of its plugin", "rejects the pod after a reboot")
+}

@@ -60,7 +60,8 @@ var (
 	DeviceHeldTwice = Row{"device-held-twice", Error, "device %q of %s is assigned to both %s and %s",
 		"two containers have the same device; restart one of the two pods"}
 	DeviceNotRegistered = Row{"device-not-registered", Warning, "device %q is assigned to %s, but is not registered as a device of %s",
-		"the device is unhealthy or gone, or its plugin has renamed it since a reboot; restart the pod"}
+		"the device is unhealthy or gone, or was renamed by a reboot or a new configuration of its plugin. " +
+			"Unless the device returns, the kubelet rejects the pod after a reboot. To get another device, the pod must be recreated"}
 	AllocResp       = Row{"allocresp-invalid", Error, "the device plugin's response for %s is not a valid ContainerAllocateResponse: %v", dropsEntry}
 	AllocRespLater  = Row{"allocresp-invalid", Warning, "kubelets 1.34 and later drop the entry of %s: %v", dropsEntry}
 	AllocRespBefore = Row{"allocresp-invalid", Warning, "kubelets 1.33 and earlier drop the entry of %s: %v", dropsEntry}
