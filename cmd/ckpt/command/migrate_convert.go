@@ -148,7 +148,10 @@ func (o *migrateOptions) recordFailure(f *migratedFile, err error) {
 	case targetHasNoFormat, sourceIsBroken, isRefused:
 		f.Error, f.code = err.Error(), exitBad
 	case needsContainers && o.containers == "":
-		f.Error, f.code = err.Error()+`: give --containers, as "crictl ps -a -o json" prints them`, exitUndecided
+		f.Error, f.code = "the conversion needs a list of the node's containers (--containers)", exitUndecided
+		f.refusalRows.Add("cause", "cpu/v1 identifies a container by its ID, but later formats use its pod and name")
+		f.refusalRows.Add("next", "on the node, run: sudo crictl ps -a -o json > containers.json")
+		f.refusalRows.Add("then", "migrate the file again with --containers containers.json")
 	default:
 		f.Error, f.code = err.Error(), exitUndecided
 	}

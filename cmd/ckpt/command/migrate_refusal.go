@@ -69,7 +69,10 @@ func (o *migrateOptions) answerOfVerify(f *migratedFile, release string, search 
 
 // explainFault words the refusal of a file that is damaged, corrupt or inconsistent, as ckpt verify does for the target release.
 func (o *migrateOptions) explainFault(cmd *cobra.Command, f *migratedFile) {
-	if forTarget := o.answerOfVerify(f, o.to.Release, nil /* search */); forTarget.Outcome == assess.Bad {
+	switch forTarget := o.answerOfVerify(f, o.to.Release, nil /* search */); {
+	case forTarget.IgnoresCorruptNewerCopy: // verify says that the target can read the file, which is no reason for a refusal
+		f.refusal = ", because its copy for newer kubelets is corrupt"
+	case forTarget.Outcome == assess.Bad:
 		f.refusal = ". It" + forTarget.Sentence
 	}
 	// A plain ckpt fix FILE is the best step, because it only repairs the file. Without that step, ask for the target release.

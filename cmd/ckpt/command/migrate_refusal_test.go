@@ -110,3 +110,16 @@ func TestDiffListsAnEditOfTheCopyForOlderKubelets(t *testing.T) {
 	says(t, diff+editedExample(t, example, "sidecar", "proxy"), exitBad, "container proxy: CPUs none → 4")
 	says(t, diff+editedExample(t, example, `"checksum":687863861`, `"checksum":5`), exitBad, "differ, but not in their assignments")
 }
+
+func TestRefusalDoesNotContradictItself(t *testing.T) {
+	newerCopy := editedExample(t, "format-v3/memory_manager_state", `\"sidecar`, `\"proxy`)
+	says(t, "migrate --dry-run --kubelet 1.35 "+newerCopy, exitBad, "migrated, because its copy for newer kubelets is corrupt")
+	for _, conversion := range []string{
+		"v1 ../../../examples/cpu-v2/cpu_manager_state", "v2 ../../../testdata/kubelets/cpu/1.13/v1-static-6ctr.json",
+	} {
+		says(t, "migrate --dry-run --format "+conversion, exitUndecided, "needs a list of the node's containers", "--containers")
+	}
+	root := t.TempDir()
+	newFakeNode(t).Write(root)
+	says(t, "migrate --dry-run --kubelet 1.30 "+root, exitBad, "kubelet 1.30 uses the file name pod_status_manager_state")
+}

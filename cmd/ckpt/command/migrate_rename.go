@@ -55,7 +55,7 @@ func (o *migrateOptions) followRename(f *migratedFile, stateFile kubelet.File, e
 	if _, err := o.source.reader.Stat(otherPath); host.IsMissing(err) {
 		if isConverted && !targetReadsIt { // the result becomes a new file with the name that the target reads
 			f.Out, f.old = otherPath, nil
-			f.Info = fmt.Sprintf("kubelet %s keeps this in %s; %s stays as it is", release, otherName, stateFile.Name)
+			f.Info = fmt.Sprintf("kubelet %s uses the file name %s; %s stays as it is", release, otherName, stateFile.Name)
 		}
 		return
 	}

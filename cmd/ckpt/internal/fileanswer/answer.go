@@ -54,6 +54,8 @@ type Answer struct {
 	// Valid is set if the sentence calls the file valid. A good outcome alone does not mean that: some kubelets accept
 	// a file without a checksum, or one that is partly corrupt.
 	Valid bool
+	// IgnoresCorruptNewerCopy is set if the copy for newer kubelets is corrupt, but stops no release that was asked about.
+	IgnoresCorruptNewerCopy bool
 	// Checksums describe the checksums that do not match or were not checked. For a detailed question, they also describe
 	// those that match.
 	Checksums []string

@@ -68,6 +68,7 @@ func (b *builder) sayPartlyCorrupt() {
 		b.addNotesOnOtherReleases()
 	default: // the broken copy stops none of the releases, for example because they all read the other copy
 		b.say("is partly corrupt: one of its checksums does not match, but " + r.whoCanRead())
+		b.answer.IgnoresCorruptNewerCopy = !b.Verdict.Checksums[0].OK
 	}
 }
 
