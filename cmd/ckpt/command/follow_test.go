@@ -282,7 +282,7 @@ func TestAcceptedLossIsNotFixedAgain(t *testing.T) {
 		n.Fix("--allow-loss")
 	}}.Tree(t, runCkpt)
 	_, answer, _ := runCkpt("verify", "--root", dir)
-	if !strings.Contains(answer, "this risk was accepted") || strings.Contains(answer, "  fix ") || strings.Contains(answer, "contradicts") {
+	if !strings.Contains(answer, "this risk is accepted") || strings.Contains(answer, "  fix ") || strings.Contains(answer, "contradicts") {
 		t.Errorf("verify says\n%swant only the accepted loss, and no further fix", answer)
 	}
 	if _, plan, _ := runCkpt("fix", "--root", dir, "--allow-loss", "--dry-run"); strings.Contains(plan, "  change ") {
@@ -297,7 +297,7 @@ func TestAcceptedLossMayStillBeAvoided(t *testing.T) {
 		n.Fix("--allow-loss")
 	}}.Tree(t, runCkpt)
 	_, answer, _ := runCkpt("verify", "--root", dir)
-	if !strings.Contains(answer, "this risk was accepted") || !strings.Contains(answer, "chcpu -e 10") {
+	if !strings.Contains(answer, "this risk is accepted") || !strings.Contains(answer, "chcpu -e 10") {
 		t.Errorf("verify says\n%swant the accepted loss, and the advice to bring CPU 10 online", answer)
 	}
 	if !strings.Contains(answer, "does not mention CPU 10") {
@@ -312,7 +312,15 @@ func TestFixDoesNotAdviseAgainstTheAcceptedLoss(t *testing.T) {
 	}}.Tree(t, runCkpt)
 	code, out, _ := runCkpt("fix", "--root", dir, "--yes", "--allow-loss")
 	_, result, _ := strings.Cut(out, "Done:")
-	if code != exitGood || !strings.Contains(result, "this risk was accepted") || strings.Contains(result, "  fix ") {
+	if code != exitGood || !strings.Contains(result, "this risk is accepted") || strings.Contains(result, "  fix ") {
 		t.Errorf("fix exits with %d and says\n%swant the accepted loss, and no further step", code, out)
 	}
+}
+
+func TestDryRunDoesNotClaimARepair(t *testing.T) {
+	n, root := newFakeNode(t), t.TempDir()
+	n.StartContainers()
+	n.Offline[10] = true
+	n.Write(root)
+	says(t, "fix --dry-run --allow-loss --root "+root, exitBad, "this risk is accepted")
 }

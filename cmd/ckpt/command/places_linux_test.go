@@ -101,7 +101,7 @@ func TestUnpackedArchiveRemembersLoss(t *testing.T) {
 	if code, out, errs := runCkpt("fix", "--root", dir, "--yes", "--allow-loss"); code != exitGood {
 		t.Fatalf("fix: exit code %d: %s%s", code, out, errs)
 	}
-	if code, out, _ := runCkpt("verify", "--root", dir); code != exitBad || !strings.Contains(out, "repaired with ckpt fix") {
+	if code, out, _ := runCkpt("verify", "--root", dir); code != exitBad || !strings.Contains(out, "this risk is accepted") {
 		t.Errorf("verify: exit code %d, want %d and the accepted loss:\n%s", code, exitBad, out)
 	}
 }
