@@ -92,7 +92,7 @@ func (o *verifyOptions) addFlags(cmd *cobra.Command) {
 	o.console.addFlags(cmd)
 	f := cmd.Flags()
 	f.Lookup("kubelet").Usage = "check for these kubelet `RELEASES`, such as 1.36,1.37 or next " +
-		"(default: the node's release, or all releases for a single file)"
+		"(default: the node's release; for a file outside a node, the releases that write its format)"
 	o.addPodsFlag(cmd)
 	f.StringVar(&o.policy, "policy", "", policyUsage)
 	f.StringVar(&o.kind, "kind", "", kindUsage())
