@@ -67,7 +67,8 @@ func (r *reader) readOverriddenConfig() *config.Config {
 	own := reader{snap: new(node.Snapshot), opts: opts, files: r.files}
 	own.snap.Layout, own.snap.Kubelet = r.facts.Launch.Layout, r.snap.Kubelet
 	own.snap.Live = r.snap.Live // on a running system, a missing file is a known fault and not missing evidence
-	if own.snap.Origin == node.Presumed || r.facts.Launch.Gaps.Has(gap.Config) {
+	suppliesExtraArgs := own.snap.LacksExtraArgs() && r.opts.Flags != nil
+	if own.snap.Origin == node.Presumed || suppliesExtraArgs || r.facts.Launch.Gaps.Has(gap.Config) {
 		return nil
 	}
 	own.readSource(own.chooseFlags())

@@ -77,7 +77,11 @@ func (ch crossChecker) checkOmittedConfig() {
 	}
 	if setting := ch.missingSetting(); setting != "" {
 		omitted := strings.Join(ch.snap.Omitted, " or ")
-		ch.snap.Gaps.Add(gap.Config, "", fmt.Errorf("%s may be set in %s, which was not found", setting, omitted))
+		g := gap.Gap{Part: gap.Config, Err: fmt.Errorf("%s may be set in %s, which was not found", setting, omitted)}
+		if ch.snap.LacksExtraArgs() {
+			g.Next = node.PassExtraArgs
+		}
+		ch.snap.Gaps = append(ch.snap.Gaps, g)
 	}
 }
 

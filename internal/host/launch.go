@@ -78,8 +78,14 @@ func (r *reader) chooseFlags() config.Line {
 		// be FromService. That leaves Presumed, for which the answer names no source of the flags.
 		r.snap.Origin = node.Presumed
 	}
+	if r.snap.IsTalos() && r.opts.Flags.Config == "" { // Talos always adds --config to extraArgs
+		return r.opts.Flags.With("--config=" + r.ownConfigPath())
+	}
 	return *r.opts.Flags
 }
+
+// ownConfigPath returns the value of --config among the node's own flags.
+func (r *reader) ownConfigPath() string { return config.NewLine(r.snap.Args.Strings()).Config }
 
 // fillsLaunchGap reports whether the user's options make up for g, a piece of missing evidence about how the kubelet is started.
 // origin says where the node's own flags were found.

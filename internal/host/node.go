@@ -195,6 +195,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 		return found
 	})
 	r.snap.Since = recordOrReplay(r, &r.facts.Since, r.changesSinceStart)
+	r.snap.AwaitsTalos = recordOrReplay(r, &r.facts.AwaitsTalos, r.findAwaitedChecks)
 	// That the kubelet has started with the node's own configuration says nothing about a configuration that the caller gives.
 	if !r.opts.isConfigOverridden() {
 		r.snap.Kubelet.StartedAsConfigured = recordOrReplay(r, &r.facts.StartedAsConfigured, r.startedAsConfigured)

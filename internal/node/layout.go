@@ -118,6 +118,10 @@ type Deletion struct {
 	When When
 }
 
+// IsByTalos reports whether the deletion is a part of the check that Talos makes at boot, and after a change of the kubelet's
+// settings.
+func (d Deletion) IsByTalos() bool { return d.When == OnPolicyChange || d.When == IfUnfit }
+
 // AnyStateFile is the Name of a Deletion by a command whose files cannot be identified. Its condition is Maybe.
 const AnyStateFile = "*"
 
@@ -156,6 +160,16 @@ func (l *Layout) FlagFile(flag string) string {
 	}
 	return lastFileWithFlags
 }
+
+// IsTalos reports whether the node runs Talos Linux.
+func (l *Layout) IsTalos() bool { return l.Distribution == "Talos" }
+
+// LacksExtraArgs reports whether the flags of a kubelet on Talos are unknown. Only its container shows them, and Talos removes
+// that whenever the kubelet exits.
+func (l *Layout) LacksExtraArgs() bool { return l.IsTalos() && len(l.Omitted) > 0 }
+
+// PassExtraArgs is the next step if [Layout.LacksExtraArgs] matters to an answer.
+const PassExtraArgs = "look up the kubelet's extraArgs in the machine configuration, and pass them with --kubelet-flags"
 
 // UsesKubeadm reports whether the kubelet gets arguments from one of kubeadm's files.
 func (l *Layout) UsesKubeadm() bool {

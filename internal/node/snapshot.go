@@ -44,6 +44,9 @@ type Snapshot struct {
 	NoDir   bool
 	// Resealed names the state files that are still as ckpt fix --reseal wrote them.
 	Resealed []string
+	// AwaitsTalos says for a state file whether Talos has yet to check it after the last boot or change of settings. A file
+	// has no entry if the times of the node's files do not show that.
+	AwaitsTalos map[string]bool
 	// StrayPods is set if the running pods seem to have been started by a kubelet with another state directory: none of
 	// them has its own directory in Dir, or in the default StateDir.
 	StrayPods bool

@@ -113,7 +113,7 @@ func TestDistributions(t *testing.T) {
 		"Talos 1.14.1, reservation":         {[]nodeChange{onTalos("v1.14.1")}, "--set reservedSystemCPUs=0-3", 1, "will not start"},
 		"Talos 1.14.2, reservation":         {[]nodeChange{onTalos("v1.14.2")}, "--set reservedSystemCPUs=0-3", 1, "Talos deletes cpu_manager_state"},
 		"Talos, reserved memory":            {[]nodeChange{onTalos("v1.15.0")}, moreMemory, 1, "Talos deletes memory_manager_state"},
-		"Talos, truncated file":             {[]nodeChange{onTalos("v1.15.0"), truncated}, "", 1, "because the file cannot be decoded"},
+		"Talos, truncated file":             {[]nodeChange{onTalos("v1.15.0"), truncated}, "", 1, "will not start"},
 		"Talos ignores flags":               {[]nodeChange{onTalos("v1.15.0", "--reserved-cpus=0-3")}, "", 1, "will not start"},
 		"Talos ignores checksums":           {[]nodeChange{onTalos("v1.15.0"), wrongChecksum}, "", 1, "will not start"},
 		"Talos ignores memory's size":       {[]nodeChange{onTalos("v1.15.0"), smallerNode}, "", 1, "will not start"},

@@ -28,7 +28,11 @@ func TestAdviceEndsWell(t *testing.T) {
 			newOperator(n, strings.Fields(s.Args)).followAdvice()
 		})
 	}
+	seeds := map[int]bool{298: true, 545: true, 934: true, 947: true, 1065: true} // rare combinations of faults on Talos
 	for seed := range effort.Times(15) {
+		seeds[seed] = true
+	}
+	for _, seed := range slices.Sorted(maps.Keys(seeds)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewPCG(uint64(seed), 5))

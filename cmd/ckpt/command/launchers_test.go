@@ -6,6 +6,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
@@ -21,6 +24,8 @@ type launcher struct {
 	writeFlags func(args []string)
 	// configFile gets the fields for which advice names configPlace, and no file.
 	configFile, configPlace string
+	// isTalos is set for Talos, and isEdited once an edit has made it write configFile again.
+	isTalos, isEdited bool
 }
 
 // newLauncher moves a node's configuration into a file. With inFlags, the CPU manager's settings become flags.
@@ -123,10 +128,25 @@ func launchByTalos(release string, inFlags bool) distribution {
 	return func(n *fakenode.Node) *launcher {
 		l := newLauncher(n, file, inFlags)
 		n.Others["etc/os-release"], n.Others[task+"rootfs/kubelet"] = "ID=talos\nVERSION_ID="+release, "\x00v"+n.Release+".2\x00"
+		l.isTalos = true
 		l.flagPlace, l.configPlace = "machine.kubelet", "machine.kubelet"
 		l.writeFlags = func(args []string) {
 			n.Others[task+"config.json"] = `{"process":{"args":` + toJSON(append([]string{"/kubelet", "--config=/" + file}, args...)) + `}}`
 		}
 		return l.applyFlags()
 	}
+}
+
+// requirePlace fails unless an edit is advised in the place where it lasts.
+func (o *operator) requirePlace(a assess.Action, place string) {
+	if place == "" || !strings.Contains(a.Text, place) {
+		o.T.Fatalf("the advice is %q, want it to name %q:\n%s", a.Text, place, &o.log)
+	}
+}
+
+func parseYAML(t *testing.T, text string) (value any) {
+	if err := yaml.Unmarshal([]byte(text), &value); err != nil {
+		t.Fatalf("%q is not YAML: %v", text, err)
+	}
+	return value
 }

@@ -11,9 +11,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"testing"
-
-	"sigs.k8s.io/yaml"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
@@ -98,6 +95,9 @@ func (o *operator) followAdvice() {
 		seen[state], promised, warned = true, said.Simulated, said.warnings
 		oldPolicy := o.cpuPolicy()
 		o.takeSteps(said)
+		if strings.Contains(fmt.Sprint(said.Costs), "Talos deletes") && o.Others["sys/fs/cgroup/cgroup.controllers"] == "" {
+			return // the loss was announced, and a node without cgroups cannot show that it is over
+		}
 		o.question = withoutFlag(o.question, "--set") // which the actions have applied
 		o.restartKubelet()
 		if oldPolicy == "none" && o.cpuPolicy() == "static" {
@@ -121,6 +121,9 @@ func (o *operator) requireNoNewWarning(said advice, warned []string) {
 		}
 		if strings.Contains(out, "which has no running app container") { // no step can end that risk
 			warned = append(warned, "pod-rejected")
+		}
+		if o.awaitsTalos() { // the warning ends with the deletion
+			warned = append(warned, "state-file-deleted")
 		}
 		isNew := func(warning string) bool { return !slices.Contains(warned, warning) }
 		if code != exitGood && (said.warnings == nil || slices.ContainsFunc(said.warnings, isNew)) {
@@ -169,6 +172,9 @@ func (o *operator) inTree(kubeletRuns bool, use func(dir string)) {
 	if err != nil {
 		o.T.Fatal(err)
 	}
+	if o.awaitsTalos() {
+		o.showPendingCheck(dir)
+	}
 	use(dir)
 }
 
@@ -213,6 +219,9 @@ func (o *operator) take(a assess.Action, said advice) {
 		}
 	case assess.SetConfig, assess.RemoveConfig, assess.CorrectConfig:
 		o.edit(a)
+		if l := o.launcher; l != nil && l.isTalos {
+			l.isEdited = true
+		}
 	case assess.OnlineCPUs:
 		cpus, _ := kubelet.ParseCPUs(words[len(words)-1])
 		maps.DeleteFunc(o.Offline, func(cpu int, _ bool) bool { return slices.Contains(cpus, cpu) })
@@ -412,20 +421,6 @@ func (o *operator) edit(a assess.Action) {
 	fields := parseYAML(o.T, text).(map[string]any)
 	setField(fields, a.Field, value)
 	o.Others[file] = toJSON(fields)
-}
-
-// requirePlace fails unless an edit is advised in the place where it lasts.
-func (o *operator) requirePlace(a assess.Action, place string) {
-	if place == "" || !strings.Contains(a.Text, place) {
-		o.T.Fatalf("the advice is %q, want it to name %q:\n%s", a.Text, place, &o.log)
-	}
-}
-
-func parseYAML(t *testing.T, text string) (value any) {
-	if err := yaml.Unmarshal([]byte(text), &value); err != nil {
-		t.Fatalf("%q is not YAML: %v", text, err)
-	}
-	return value
 }
 
 // setField sets a field of a configuration, or a key of one; nil removes it.

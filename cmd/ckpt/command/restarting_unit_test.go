@@ -24,6 +24,7 @@ func isRepair(a assess.Action) bool {
 func (o *operator) takeSteps(said advice) {
 	steps := withoutAlternatives(said.Actions)
 	isFailing := !o.kubeletRuns && !said.starts && len(o.question) == 0
+	isAnnounced := isFailing && o.isWarnedOfEarlyStart()
 	for i, a := range steps {
 		o.take(a, said)
 		stopsFirst := strings.HasPrefix(a.Text, "stop the kubelet and ")
@@ -32,11 +33,22 @@ func (o *operator) takeSteps(said advice) {
 			continue
 		}
 		now, isBad := o.verify()
-		if now.starts && isBad && slices.ContainsFunc(now.Actions, isRepair) {
+		if now.starts && isBad && !isAnnounced && slices.ContainsFunc(now.Actions, isRepair) {
 			o.T.Errorf("after %q, systemd starts the kubelet, and pods are harmed:\n%s", a.Text, &o.log)
 		}
 		isFailing = !now.starts
 	}
+}
+
+// isWarnedOfEarlyStart reports whether the answer for a Talos node says that no order of the steps is safe.
+func (o *operator) isWarnedOfEarlyStart() (isWarned bool) {
+	if o.launcher != nil && o.launcher.isTalos {
+		o.inTree(o.kubeletRuns, func(dir string) {
+			_, out, _ := runCkpt("verify", "--root", dir)
+			isWarned = strings.Contains(out, "the kubelet may start before all steps are done")
+		})
+	}
+	return isWarned
 }
 
 // nodeWithUnit returns a node with running pods, whose kubelet is started by kubelet.service.

@@ -1,8 +1,10 @@
 package command
 
 import (
+	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
@@ -19,6 +21,10 @@ func TestStepsForTalosNeedNoStop(t *testing.T) {
 		"the edit that lets the kubelet start is last": {
 			change:  func(n *fakenode.Node) { n.Config["featureGates"] = fakenode.GatesOn("Foo") },
 			inFlags: true, first: "set cpuManagerPolicy: static", want: together, unsaid: mayStartEarly,
+		},
+		"CPUs come online before an edit": {
+			change:  func(n *fakenode.Node) { n.Offline[0] = true },
+			inFlags: true, first: "chcpu -e 0", want: "set cpuManagerPolicy: static", unsaid: together,
 		},
 		"no order helps": {
 			change: func(n *fakenode.Node) {
@@ -46,5 +52,18 @@ func TestStepsForTalosNeedNoStop(t *testing.T) {
 				t.Errorf("verify says\n%swant %q first, and %q, but not %q", said, c.first, c.want, c.unsaid)
 			}
 		})
+	}
+}
+
+// awaitsTalos reports whether an edit has made Talos check the state files. The fake node stays at the moment before that check.
+func (o *operator) awaitsTalos() bool { return o.launcher != nil && o.launcher.isEdited }
+
+// showPendingCheck makes the configuration the newest file, unless the kubelet has been able to start since the edit.
+func (o *operator) showPendingCheck(dir string) {
+	if _, out, _ := runCkpt("verify", "--root", dir); !strings.Contains(out, "will not start") {
+		return
+	}
+	if err := os.Chtimes(dir+"/"+o.launcher.configFile, time.Time{}, time.Now().Add(time.Hour)); err != nil {
+		o.T.Fatal(err)
 	}
 }

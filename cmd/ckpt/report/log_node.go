@@ -6,6 +6,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/logscan"
 	"github.com/kubeckpt/ckpt/internal/node/message"
@@ -25,6 +26,8 @@ func (f File) writeNodeOfLog(p *page.Page) {
 		node.NodeAnswer.writeText(p)
 	}
 	switch {
+	case slices.ContainsFunc(f.Log.Findings, f.mayComeFromExtraArgs):
+		p.Rows(page.Row{Label: "note", Text: noteOnExtraArgs})
 	case f.nodeLacksLoggedFailure():
 		const note = "ckpt does not find the logged fault on this node. " +
 			"Possibly it has been fixed, the log is from another node, or ckpt does not check that setting"
@@ -32,6 +35,19 @@ func (f File) writeNodeOfLog(p *page.Page) {
 	case f.Log.Unknown != nil && node.result.Main.Basis != "": // Basis is set if ckpt expects the kubelet to start
 		p.Rows(page.Row{Label: "note", Text: "ckpt cannot check whether the error in the log will stop the kubelet again"})
 	}
+}
+
+const noteOnExtraArgs = "the log names a policy that the configuration file does not have, so a flag may still stop the kubelet. " +
+	"To check that, " + node.PassExtraArgs
+
+// mayComeFromExtraArgs reports whether m names a policy that only the unknown flags of a kubelet on Talos can have set.
+func (f File) mayComeFromExtraArgs(m *logscan.Finding) bool {
+	if !isUnresolvedStop(m) || !slices.Contains(m.Entry.Codes, finding.PolicyChanged) {
+		return false
+	}
+	// The two managers spell their policies differently, so one cannot be taken for the other.
+	n, policy := f.LogNode.result.Snapshot, m.Values["policy"]
+	return n.LacksExtraArgs() && policy != n.Configured.CPUManagerPolicy && policy != n.Configured.MemoryManagerPolicy
 }
 
 // nodeOfLog returns the answer for the node that the log f is from. Normally a running kubelet counts as evidence that

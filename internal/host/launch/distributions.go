@@ -103,7 +103,8 @@ const (
 func (l *launch) readTalos() {
 	l.Origin = node.FromService
 	l.startsKubelet = true
-	l.ManualStop = "Talos cannot stop its kubelet; repair the file while the kubelet is failing, or drain and reboot the node"
+	l.ManualStop = "Talos cannot stop its kubelet; repair the file while the kubelet is failing, or drain and reboot the node. " +
+		"A damaged file may still need the repair after a reboot"
 	l.Deleted = talosDeletions(readOSRelease(l.host)["VERSION_ID"])
 	var spec struct{ Process struct{ Args []string } } // a part of the container's OCI spec
 	blob, err := l.host.Read(talosTask + "/config.json")
@@ -124,7 +125,7 @@ func (l *launch) readTalos() {
 // talosValidates is the first release of Talos that validates the state files. The first preview of 1.15 is older.
 var talosValidates = version.MustParseSemantic("v1.14.2")
 
-// talosDeletions returns the state files that this release of Talos deletes before it starts the kubelet. Older releases,
+// talosDeletions returns the state files that this release of Talos deletes when it checks them. Older releases,
 // and any that cannot be parsed, delete only the CPU manager's file when its policy changes. Newer ones check the files of
 // the CPU and memory managers, and delete one that does not fit.
 func talosDeletions(release string) []node.Deletion {

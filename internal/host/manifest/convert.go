@@ -48,6 +48,7 @@ func storeFacts(v Facts) storedFacts {
 
 		StartedAsConfigured: v.StartedAsConfigured,
 		RegularContainers:   v.RegularContainers,
+		AwaitsTalos:         v.AwaitsTalos,
 	}
 }
 
@@ -72,6 +73,7 @@ func loadFacts(s storedFacts) Facts {
 
 		StartedAsConfigured: s.StartedAsConfigured,
 		RegularContainers:   s.RegularContainers,
+		AwaitsTalos:         s.AwaitsTalos,
 	}
 }
 

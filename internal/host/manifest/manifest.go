@@ -72,6 +72,7 @@ type Facts struct {
 
 	// StartedAsConfigured is set if the running kubelet started with the binary, flags and configuration that were collected.
 	StartedAsConfigured bool
+	AwaitsTalos         map[string]bool // see node.Snapshot
 }
 
 // Encode returns m in the current format.

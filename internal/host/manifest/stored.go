@@ -53,6 +53,7 @@ type storedFacts struct {
 	Cgroups             storedCgroups `json:"reservedCgroups,omitzero"`
 
 	RegularContainers map[string][]string `json:"regularContainers,omitzero"`
+	AwaitsTalos       map[string]bool     `json:"awaitsTalos,omitzero"`
 }
 
 type storedIndex struct {

@@ -114,6 +114,7 @@ const (
 	editing        // the configuration or the machine is changed; this is also the phase of any other action
 	repairing      // ckpt fix runs, or a state file is deleted
 	starting       // the kubelet is started or restarted
+	reconfiguring  // a setting is changed that has to wait for the repair
 	resumingStatic // static pods return first, because they may be the control plane, which the later steps need
 	restarting     // pods are recreated, so that they get new assignments
 	resuming       // the other pods that were stopped by hand return
@@ -190,6 +191,10 @@ func (a Action) changesNode() bool { return !a.Instead && !a.onlyReplacesPods() 
 
 // evicts reports whether the action takes pods off the node in an orderly way.
 func (a Action) evicts() bool { return !a.Instead && (a.Kind == Drain || a.Kind == StopPods) }
+
+func (a Action) editsSettings() bool {
+	return a.Kind == SetConfig || a.Kind == RemoveConfig || a.Kind == CorrectConfig
+}
 
 func (a Action) bringsCPUsOnline() bool { return a.Kind == OnlineCPUs }
 
@@ -269,7 +274,8 @@ func afterActions(s *Scenario, actions []Action) *Scenario {
 		snap.Source = snap.Source.Edited(edits, []string{s.Start.Release})
 		snap.Config = snap.Source.Config()
 	}
-	changed := s.derived(withoutDeletedFiles(snap))
+	editsBeforeFix := slices.ContainsFunc(actions, func(a Action) bool { return a.editsSettings() && a.phase() < repairing })
+	changed := s.derived(withoutDeletedFiles(snap, editsBeforeFix || asksAboutChange(s.Node, s.Options, s.Start.Release)))
 	changed.Plan = nil // ckpt fix has to be planned again for the changed node
 	changed.evicted = slices.ContainsFunc(actions, Action.evicts)
 	changed.drained = slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == Drain })

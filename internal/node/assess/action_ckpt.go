@@ -123,7 +123,7 @@ func WithPodList(command string, n *node.Snapshot, runsOnNode bool) string {
 
 // hasShell reports whether the node has an ordinary shell, in which kubectl could run.
 func hasShell(n *node.Snapshot) bool {
-	return n.Distribution != "Talos" && n.Distribution != "Bottlerocket"
+	return !n.IsTalos() && n.Distribution != "Bottlerocket"
 }
 
 // RepeatPodList adds to a ckpt command the same list of pods that the current run got. given is the value of --pods in

@@ -288,6 +288,6 @@ func positionPhrase(at config.Position) string {
 // mayDropTalosDefaults reports whether an action sets one key of systemReserved in the machine configuration of Talos.
 // Talos adds its defaults to systemReserved only while no key is set, so the other keys may lose their values.
 func mayDropTalosDefaults(n *node.Snapshot, a Action) bool {
-	editsMachineConfig := n.Distribution == "Talos" && a.File == "" && a.Flag == ""
+	editsMachineConfig := n.IsTalos() && a.File == "" && a.Flag == ""
 	return editsMachineConfig && strings.HasPrefix(a.Field, "systemReserved.")
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -67,8 +66,7 @@ func (ch deletedFileCheck) deletionProblem(file string) (p problem.Problem, matt
 func (ch deletedFileCheck) certainDeletionProblem(file string, deletion node.Deletion) (p problem.Problem, matters bool) {
 	// Even if the file is unused now, pods may get entries in it and lose them at a later restart. But an ordinary restart
 	// is safe if the node deletes only a file that no longer fits the configuration or the machine.
-	onlyIfUnfit := deletion.When == node.OnPolicyChange || deletion.When == node.IfUnfit
-	canHurtLater := ch.mayAssignIn(file) && !onlyIfUnfit
+	canHurtLater := ch.mayAssignIn(file) && !deletion.IsByTalos()
 
 	pods, startNeedsFile := ch.podsLosingEntries(file)
 	// A broken file may have entries that cannot be read. Unless running pods were observed, nothing else shows which
@@ -78,6 +76,9 @@ func (ch deletedFileCheck) certainDeletionProblem(file string, deletion node.Del
 	p = problem.Problem{File: file, Cause: problem.FileDeleted, Pods: pods, Warning: !hurtsNow,
 		Finding: finding.FileDeleted.At(file, deletedBy(deletion), "deletes", file)}
 	p.Finding.Hint += reloadAfterEditOf(deletion.File)
+	if deletion.IsByTalos() {
+		p.Finding.Hint = "the kubelet then writes a new file"
+	}
 	return p, hurtsNow || canHurtLater || startNeedsFile
 }
 
@@ -114,13 +115,8 @@ func (ch deletedFileCheck) mayAssignIn(file string) bool {
 // deletion has a condition, the cause says why that is met.
 func (ch deletedFileCheck) describe(p problem.Problem) Problem {
 	d := Problem{headline: lossClause(ch.Node, p.File, p.Pods), aboutPods: true, cause: p.Finding.Message}
-	switch deletionOf(ch.Node, p.File).When {
-	case node.OnPolicyChange:
-		d.cause += ", because the CPU policy has changed"
-	case node.IfUnfit:
-		if why := talosDeletionReason(ch.Node, ch.filesBeforeDeletion(), p.File); why != "" {
-			d.cause += ", because " + string(why)
-		}
+	if why := talosDeletionReason(ch.Node, ch.filesBeforeDeletion(), deletionOf(ch.Node, p.File)); why != "" {
+		d.cause += ", because " + string(why)
 	}
 	return d
 }
@@ -130,11 +126,12 @@ func (ch deletedFileCheck) describe(p problem.Problem) Problem {
 // loss.
 func (ch deletedFileCheck) candidates(p problem.Problem) (all []candidate) {
 	deletion := deletionOf(ch.Node, p.File)
-	if deletion.When == node.OnPolicyChange || deletion.When == node.IfUnfit {
-		all = ch.editsPreventingDeletion(p.File)
+	if deletion.IsByTalos() {
+		all = append(ch.editsPreventingDeletion(p.File), ch.editsShowingFlagsToTalos(p.File)...)
 	}
-	if deletion.When == node.IfUnfit {
-		all = append(all, ch.editsShowingPolicyToTalos(p.File)...)
+	if deletion.IsByTalos() && ch.Planned && ch.failsAsInstalled() {
+		// The steps that bring the kubelet up repair the file before the planned change makes Talos check it.
+		all = append(all, candidate{needsKubelet: true})
 	}
 	if deletion.File != "" {
 		text := fmt.Sprintf("in %s remove the command that deletes %s", deletion.File, p.File)
@@ -145,6 +142,12 @@ func (ch deletedFileCheck) candidates(p problem.Problem) (all []candidate) {
 		all = append(all, changing(remove))
 	}
 	return slices.Concat(all, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
+}
+
+// failsAsInstalled reports whether the kubelet is down, and cannot start even without the planned change.
+func (ch deletedFileCheck) failsAsInstalled() bool {
+	installed := ch.installedScenario()
+	return !ch.Node.Kubelet.Running && installed != nil && installed.Start.Error != ""
 }
 
 // editsPreventingDeletion is for a node that deletes a state file only if the file no longer fits its configuration or
@@ -165,19 +168,60 @@ func (ch deletedFileCheck) editsPreventingDeletion(file string) (all []candidate
 	return filter(all, candidate.isHarmlessChange)
 }
 
-// editsShowingPolicyToTalos is for a static policy that only a flag sets. Talos ignores flags when it compares the state
-// file of the CPU or memory manager with the configuration, and so deletes that file at every start. The returned
-// candidate also writes the policy into the configuration file. The result is nil in any other case.
-func (ch deletedFileCheck) editsShowingPolicyToTalos(file string) []candidate {
+// editsShowingFlagsToTalos returns the candidates that copy the values of flags into the configuration file. Talos ignores
+// flags, and so deletes a state file that was written for their values.
+func (ch deletedFileCheck) editsShowingFlagsToTalos(file string) []candidate {
 	// An editor normally changes a field where it is set, which is the flag. One that sees no flags edits the file instead.
 	withoutFlags := *ch.Node
-	withoutFlags.Source.Line = config.Line{}
+	withoutFlags.Source = ch.Node.Source.MainOnly()
 	withoutFlags.Config = withoutFlags.Source.Config()
 	seenByTalos := editor{ch.derived(&withoutFlags)}
-	isStaticOnlyByFlag := ch.isStatic(file) && !seenByTalos.isStatic(file)
-	if !isStaticOnlyByFlag {
+	var edits []Action
+	if policy := pinningPolicies[file]; ch.isStatic(file) && !seenByTalos.isStatic(file) {
+		edits = append(edits, seenByTalos.set(policy.field, policy.on))
+	}
+	all := beforeOrAfterFix(edits)
+	used, seen := ch.settings(), seenByTalos.settings()
+	switch {
+	case file == startup.CPUManagerState && used.ReservedSystemCPUs != seen.ReservedSystemCPUs:
+		edits = append(edits, seenByTalos.setText("reservedSystemCPUs", used.ReservedSystemCPUs))
+	case file == startup.MemoryManagerState && placeOf(ch.Node, "reservedMemory").Flag != "":
+		edits = append(edits, seenByTalos.set("reservedMemory", recordedReservations(ch.beforeDeletion()).yaml()))
+	default:
+		return all
+	}
+	return append(all, beforeOrAfterFix(edits)...)
+}
+
+// beforeOrAfterFix returns a candidate for each order of some edits and ckpt fix. An edit makes Talos check the state files,
+// so a damaged file may have to be repaired first.
+func beforeOrAfterFix(edits []Action) []candidate {
+	if edits == nil {
 		return nil
 	}
-	policy := pinningPolicies[file]
-	return []candidate{changing(seenByTalos.set(policy.field, policy.on))}
+	late := slices.Clone(edits)
+	for i := range late {
+		late[i].when = reconfiguring
+	}
+	return []candidate{changing(edits...), changing(late...)}
+}
+
+// waitsForTalos reports whether p is a deletion that only a later check by Talos brings. A failing kubelet that starts after a
+// repair still finds the file.
+func waitsForTalos(s *Scenario, p problem.Problem) bool {
+	if p.Cause != problem.FileDeleted || !deletionOf(s.Node, p.File).IsByTalos() || s.Node.AwaitsTalos[p.File] {
+		return false
+	}
+	return refusalOf(node.WithFiles(s.Node, s.Node.Discarded), p.File) == nil
+}
+
+// filesInUse returns the state files of the simulated start, and those that the kubelet reads until Talos deletes them.
+func (ch checker) filesInUse() startup.Files {
+	kept := startup.Files{}
+	for _, p := range ch.problems() {
+		if waitsForTalos(ch.Scenario, p) {
+			kept[p.File] = ch.Node.Discarded[p.File]
+		}
+	}
+	return node.WithFiles(ch.Node, kept).Files
 }

@@ -251,5 +251,6 @@ func (e evidence) startEndangersPods() bool {
 	if !e.Node.Running.HasRunningPods() || e.stops() || e.sparesRunningPods() {
 		return false
 	}
-	return len(e.harmfulProblems()) > 0 || e.admissionGap() != nil || e.evictionGap() != nil
+	harmsAtStart := func(p problem.Problem) bool { return !waitsForTalos(e.Scenario, p) }
+	return slices.ContainsFunc(e.harmfulProblems(), harmsAtStart) || e.admissionGap() != nil || e.evictionGap() != nil
 }

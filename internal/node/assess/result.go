@@ -63,7 +63,7 @@ func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) 
 // evaluate simulates the start of each selected release on a snapshot, and assembles the answers into a result.
 // find plans the repair of a start that has problems.
 func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.Plan) (*Result, error) {
-	atStart := withoutDeletedFiles(withDerivedSettingsGap(snap, o)) // the node as its kubelet will find it
+	atStart := withoutDeletedFiles(withDerivedSettingsGap(snap, o), false /* isReconfigured */) // the node as its kubelet will find it
 	in := atStart.Input
 	in.Releases = releasesToSimulate(snap)
 	starts, err := startup.Start(in)
@@ -72,10 +72,14 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	}
 	r := &Result{Snapshot: snap, Options: o, Releases: in.Releases, AnyRelease: len(in.Releases) == 0}
 	r.Mismatches = append(findMismatches(snap, o.File), findBadClaims(snap, o.File)...)
-	for _, start := range starts {
+	for i, start := range starts {
 		planned := len(o.Settings) > 0 || isOtherRelease(snap, start.Release)
 		s := &Scenario{Node: atStart, Start: start, Find: find, Options: o, Planned: planned,
 			undeleted: snap, mismatched: len(r.Mismatches) > 0}
+		if snap.IsTalos() && asksAboutChange(snap, o, start.Release) {
+			s.Node = withoutDeletedFiles(atStart, true /* isReconfigured */)
+			starts[i] = s.simulateStart().Start // this release and machine have just been simulated
+		}
 		r.Answers = append(r.Answers, qualifiedAnswerFor(s))
 	}
 	r.Main = r.mainAnswer()
@@ -93,6 +97,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	}
 	// Even a brief result needs the report for --strict, which depends on its warnings, and to show mismatches.
 	if o.Strict || !o.Brief || len(r.Mismatches) > 0 {
+		in.Files = r.mainChecker().filesInUse()
 		r.buildReport(in, starts)
 	}
 	if !o.Brief && len(o.Settings) == 0 {

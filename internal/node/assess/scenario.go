@@ -158,7 +158,7 @@ func (s *Scenario) afterFix(plan *remedy.Plan) *Scenario {
 func (s *Scenario) withFilesOf(plan *remedy.Plan) *Scenario {
 	written := s.derived(withOnlyFiles(s.Node, plan.Input.Files))
 	written.Start = plan.After
-	atStart := withoutDeletedFiles(written.Node)
+	atStart := withoutDeletedFiles(written.Node, false /* isReconfigured */)
 	if deletesSome := len(atStart.Files) < len(written.Node.Files); deletesSome {
 		if simulated := written.derived(atStart).simulateStart(); simulated != nil {
 			return simulated
@@ -216,7 +216,7 @@ func (s *Scenario) installedScenario() *Scenario {
 	snap := *s.beforeDeletion()
 	snap.Source, snap.Config = snap.OwnSource, snap.Configured // without --set
 	snap.Releases = nil                                        // without --kubelet
-	installed := &Scenario{Options: s.Options, Node: withoutDeletedFiles(&snap), Find: s.Find, undeleted: &snap}
+	installed := &Scenario{Options: s.Options, Node: withoutDeletedFiles(&snap, false /* isReconfigured */), Find: s.Find, undeleted: &snap}
 	installed.Settings, installed.File = nil, ""
 	installed.Start.Release = snap.Kubelet.Release
 	return installed.simulateStart()

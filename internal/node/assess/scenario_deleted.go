@@ -13,7 +13,8 @@ import (
 
 // withoutDeletedFiles returns the node as its kubelet will find it. Some nodes delete state files before each start,
 // and those files are moved from Files to Discarded. A file stays if its deletion is uncertain.
-func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
+// isReconfigured says that the kubelet's settings or release are changed before that start.
+func withoutDeletedFiles(snap *node.Snapshot, isReconfigured bool) *node.Snapshot {
 	atStart := *snap
 	atStart.Files = maps.Clone(snap.Files)
 	atStart.Discarded = startup.Files{}
@@ -23,7 +24,7 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 		if _, isDiscarded := snap.Discarded[file]; isDiscarded {
 			continue
 		}
-		if willDelete(snap, deletion) {
+		if deletion.When == node.Always || talosWillDelete(snap, deletion, isReconfigured) {
 			atStart.Discarded[file] = copyOfFile(snap.Files, file)
 			delete(atStart.Files, file)
 		}
@@ -39,19 +40,6 @@ func copyOfFile(files startup.Files, name string) []byte {
 		return nil
 	}
 	return append([]byte{}, blob...)
-}
-
-// willDelete reports whether the deletion of a state file is certain to happen before the kubelet's next start.
-func willDelete(snap *node.Snapshot, d node.Deletion) bool {
-	switch d.When {
-	case node.Always:
-		return true
-	case node.IfUnfit: // only Talos deletes files on this condition
-		return talosDeletionReason(snap, &snap.Input, d.Name) != ""
-	case node.OnPolicyChange:
-		return refusalCode(snap, d.Name) == finding.PolicyChanged.Code
-	}
-	return false
 }
 
 // possibleDeletionOf returns the script that may delete the file of p, if that file is intact and stops the kubelet. Otherwise it
@@ -82,20 +70,20 @@ func reviewDeletion(d node.Deletion) string {
 		reloadAfterEditOf(d.File)
 }
 
-// refusalCode simulates the kubelet's start, and returns the finding code of the first problem for which the kubelet
-// refuses a state file, or "" if there is none. Of several releases, the newest that refuses the file counts.
-func refusalCode(snap *node.Snapshot, file string) string {
+// refusalOf simulates the kubelet's start, and returns the first problem for which the kubelet
+// refuses a state file, or nil if there is none. Of several releases, the newest that refuses the file counts.
+func refusalOf(snap *node.Snapshot, file string) *problem.Problem {
 	q := snap.Input
 	q.Releases = releasesToSimulate(snap)
 	starts, _ := startup.Start(q) // evaluate reports the error
 	for _, start := range slices.Backward(starts) {
 		for _, p := range problem.Find(q, start) {
 			if p.Stops && p.File == file {
-				return p.Code
+				return &p
 			}
 		}
 	}
-	return ""
+	return nil
 }
 
 // deletedBy names what deletes a state file, such as "ExecStartPre in FILE".
@@ -104,4 +92,9 @@ func deletedBy(d node.Deletion) string {
 		return d.By
 	}
 	return d.By + " in " + d.File
+}
+
+// isAboutChangedSetting reports whether p is a conflict between a setting and a state file that was written for another value.
+func isAboutChangedSetting(p problem.Problem) bool {
+	return p.Code == finding.PolicyChanged.Code || p.Code == finding.ReservedCPUs.Code || p.Code == finding.ReservedMemory.Code
 }

@@ -141,7 +141,7 @@ func TestWhichFilesTalosDeletes(t *testing.T) {
 			file = startup.MemoryManagerState
 		}
 		n.Files[file] = []byte(c.content)
-		if got := talosDeletionReason(n, &n.Input, file); got != c.want {
+		if got := talosDeletionReason(n, &n.Input, node.Deletion{Name: file, When: node.IfUnfit}); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
@@ -163,7 +163,7 @@ func TestScriptThatMayDeleteAFile(t *testing.T) {
 func TestOnlyAnExistingFileIsDiscarded(t *testing.T) {
 	n := testNode(staticPolicy, 4)
 	n.Files[startup.CPUManagerState], n.Deleted = nil, []node.Deletion{{Name: node.AnyStateFile, When: node.Always}}
-	discarded := withoutDeletedFiles(n).Discarded
+	discarded := withoutDeletedFiles(n, false /* isReconfigured */).Discarded
 	if discarded[startup.CPUManagerState] == nil || discarded[startup.DeviceCheckpoint] != nil {
 		t.Errorf("got %#v, want content only for the empty cpu_manager_state", discarded)
 	}

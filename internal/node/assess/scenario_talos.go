@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
@@ -24,28 +25,55 @@ const (
 	otherMachine     deletionReason = "the file does not fit the machine"
 )
 
-// talosDeletionReason returns why Talos deletes a state file before it starts the kubelet. file is cpu_manager_state or
-// memory_manager_state, and its content is taken from files. The result is "" if Talos keeps the file, if the file does
-// not exist, or if the configuration is unknown.
+// talosWillDelete reports whether the kubelet's next start has to be simulated without the file of d. Talos checks its files
+// at boot and after a change of the kubelet's settings, but not when it restarts a kubelet that has failed.
+func talosWillDelete(snap *node.Snapshot, d node.Deletion, isReconfigured bool) bool {
+	reason := talosDeletionReason(snap, &snap.Input, d)
+	if reason == "" {
+		return false
+	}
+	refusal := refusalOf(snap, d.Name)
+	// A kubelet that accepts the file keeps running, so it is a boot or a change that leads to its next start.
+	if isReconfigured || refusal == nil {
+		return true
+	}
+	if awaits, isKnown := snap.AwaitsTalos[d.Name]; isKnown {
+		return awaits
+	}
+	// The only other sign of a change is an intact file that was written for other settings.
+	objectsLikeTalos := (refusal.Code == finding.PolicyChanged.Code) == (reason == otherPolicy)
+	return isAboutChangedSetting(*refusal) && objectsLikeTalos
+}
+
+// asksAboutChange reports whether the question gives the kubelet another release or other settings than it has.
+func asksAboutChange(snap *node.Snapshot, o Options, release string) bool {
+	isNew := func(setting string) bool { return !snap.OwnSource.Has(setting, release) }
+	return isOtherRelease(snap, release) || snap.HasOtherSettings() || slices.ContainsFunc(o.Settings, isNew)
+}
+
+// talosDeletionReason returns why a check by Talos would delete the file of d, whose content is taken from files. The result
+// is "" if Talos keeps the file, if the file does not exist, or if the configuration is unknown.
 //
-// Talos makes its own check of the file. Unlike the kubelet, it ignores flags, checksums and the sizes of NUMA nodes.
-func talosDeletionReason(snap *node.Snapshot, files *startup.Input, file string) deletionReason {
-	if _, exists := files.Files[file]; !exists || snap.FilesOnlyGap() != nil {
+// Unlike the kubelet, Talos ignores flags, drop-ins, checksums and the sizes of NUMA nodes.
+func talosDeletionReason(snap *node.Snapshot, files *startup.Input, d node.Deletion) deletionReason {
+	if _, exists := files.Files[d.Name]; !exists || !d.IsByTalos() || snap.FilesOnlyGap() != nil {
 		return ""
 	}
-	source := snap.Source
-	source.Line = config.Line{} // leave out the flags
-	c := source.Config()
+	c := snap.Source.MainOnly().Config()
 	if c.Unreadable {
 		return ""
 	}
-	switch st := files.Content(file).(type) {
+	reason := undecodable
+	switch st := files.Content(d.Name).(type) {
 	case *kubelet.CPUState:
-		return talosCPUStateReason(snap, c, st)
+		reason = talosCPUStateReason(snap, c, st)
 	case *kubelet.MemoryState:
-		return talosMemoryStateReason(snap, c, st)
+		reason = talosMemoryStateReason(snap, c, st)
 	}
-	return undecodable
+	if d.When == node.OnPolicyChange && reason != otherPolicy {
+		return ""
+	}
+	return reason
 }
 
 // talosCPUStateReason returns why Talos deletes cpu_manager_state, or "". It compares the file's policy and CPUs with

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -222,7 +223,7 @@ func (x *search) prepare(actions []Action) *Scenario {
 	actions = filter(actions, Action.isSimulated)
 	var key strings.Builder
 	for _, a := range actions {
-		key.WriteString(a.Text + "\n")
+		fmt.Fprintln(&key, a.phase(), a.Text)
 	}
 	prepared, isCached := x.prepared[key.String()]
 	if !isCached {

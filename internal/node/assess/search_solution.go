@@ -57,7 +57,7 @@ func (x *search) solve() solution {
 	out.addProblems(best, fixActions, closingActions)
 	out.addDetailsOfSteps(best)
 	out.actions = withoutRepeats(out.actions)
-	if x.node.Node.Distribution == "Talos" {
+	if x.node.Node.IsTalos() {
 		out.addNotesForTalos()
 	}
 	out.addCostsOfActions()

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -15,10 +15,11 @@ import (
 // againstEarlyStart keeps a failing kubelet from starting between two actions of the plan t, if that start could harm pods. Normally
 // it sets needsStop, and the caller puts a stop of the kubelet first. Talos cannot stop its kubelet, so there it reorders the actions.
 func (t *trial) againstEarlyStart(actions []Action) (ordered []Action, needsStop bool) {
+	actions = slices.Concat(filter(actions, t.precedesEdits), slices.DeleteFunc(slices.Clone(actions), t.precedesEdits))
 	if !t.search.mayRestartByItself() || t.firstRiskyStart(actions) == never {
 		return actions, false
 	}
-	if t.search.node.Node.Distribution != "Talos" {
+	if !t.search.node.Node.IsTalos() {
 		return actions, true
 	}
 	ordered = t.withLatestStart(actions)
@@ -31,12 +32,17 @@ func (t *trial) againstEarlyStart(actions []Action) (ordered []Action, needsStop
 	return ordered, false
 }
 
+// precedesEdits reports whether a has to come before any edit, at which Talos would delete a file that lists offline CPUs.
+func (t *trial) precedesEdits(a Action) bool {
+	return a.bringsCPUsOnline() && deletionOf(t.search.node.Node, startup.CPUManagerState).When == node.IfUnfit
+}
+
 // withLatestStart reorders the edits among the actions so that a risky start comes as late as possible. The kubelet keeps
 // failing while one necessary edit is missing, so it is enough to try each edit as the last one.
 func (t *trial) withLatestStart(actions []Action) []Action {
 	best, latest := actions, t.firstRiskyStart(actions)
 	for i, a := range actions {
-		if a.Instead || a.phase() != editing {
+		if a.Instead || a.phase() != editing || t.precedesEdits(a) {
 			continue
 		}
 		reordered := slices.Concat(actions[:i], actions[i+1:], []Action{a})
@@ -71,7 +77,7 @@ func (t *trial) firstRiskyStart(actions []Action) int {
 func (out *solution) addNotesForTalos() {
 	for _, when := range []phase{reviving, editing} {
 		isEdit := func(a Action) bool {
-			return a.phase() == when && a.File == "" && slices.Contains([]Kind{SetConfig, RemoveConfig, CorrectConfig}, a.Kind)
+			return a.phase() == when && a.File == "" && a.editsSettings()
 		}
 		if len(instructionTexts(filter(out.actions, isEdit))) > 1 {
 			out.addNote("Talos restarts the kubelet whenever its settings change, so apply consecutive edits together, in one patch")
@@ -117,9 +123,7 @@ func (t *trial) mayStartAtRisk(done, remaining []Action) bool {
 		}
 	}
 	// An operator who takes back the whole faulty edit also ends the conflicts between the new settings and the state files.
-	survivesRevert := func(p problem.Problem) bool {
-		return !isOneOf(p, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory)
-	}
+	survivesRevert := func(p problem.Problem) bool { return !isAboutChangedSetting(p) }
 	if len(losses) > 0 && !slices.ContainsFunc(failures, survivesRevert) {
 		return true
 	}

@@ -49,6 +49,20 @@ func (s Source) Edited(edits []Edit, releases []string) Source {
 	return s.withFiles(func(f File) File { return f.edited(byFile[f.Name]) })
 }
 
+// MainOnly returns the source without its flags and drop-ins. A change is left out too if it needs an edit of one of those.
+func (s Source) MainOnly() Source {
+	s.changes = slices.DeleteFunc(slices.Clone(s.changes), func(c change) bool {
+		place := s.Place(strings.Join(c.path, "."))
+		if place.Flag == "" {
+			return s.Main != nil && place.File != s.Main.Name
+		}
+		value, _ := LastValue(s.Line.words, strings.TrimPrefix(place.Flag, "--"))
+		return c.value != value
+	})
+	s.Line, s.Dir, s.DropIns = Line{}, nil, nil
+	return s
+}
+
 // withFiles returns a copy of the source in which each file is replaced by what edit returns for it.
 func (s Source) withFiles(edit func(File) File) Source {
 	if s.Main != nil {

@@ -1,0 +1,51 @@
+package host
+
+import (
+	"path"
+	"slices"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// sameMoment is the difference up to which the times of two files do not show which came first.
+const sameMoment = 2 * time.Second
+
+// findAwaitedChecks returns the value of Snapshot.AwaitsTalos. Talos writes the kubelet's configuration, checks the state
+// files, and then starts the kubelet. So a later start, or a later change of a state file, shows that the check is over.
+func (r *reader) findAwaitedChecks() map[string]bool {
+	hasOriginalTimes := r.snap.Live && r.opts.Archive == nil
+	// The order matters only to a kubelet that fails. Other archives do without it, so that an older ckpt can read them.
+	if !r.snap.IsTalos() || !hasOriginalTimes || !r.mayFailToStart() {
+		return nil
+	}
+	configured := later(r.snap.Booted, r.files.modTime(r.ownConfigPath()))
+	awaits := map[string]bool{}
+	for _, d := range r.snap.Deleted {
+		used := later(lastStart(r.files), r.files.modTime(path.Join(r.snap.Dir, d.Name)))
+		if configured.Sub(used).Abs() > sameMoment {
+			awaits[d.Name] = used.Before(configured)
+		}
+	}
+	if len(awaits) == 0 {
+		return nil
+	}
+	return awaits
+}
+
+func (r *reader) mayFailToStart() bool {
+	in := r.snap.Input
+	in.Config = r.snap.Configured
+	if r.snap.Kubelet.Release != "" {
+		in.Releases = []string{r.snap.Kubelet.Release}
+	}
+	starts, _ := startup.Start(in) // the answer reports the error
+	return slices.ContainsFunc(starts, func(start startup.Result) bool { return start.Error != "" })
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
