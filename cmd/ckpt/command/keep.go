@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
@@ -79,7 +80,8 @@ func isNamedLikeCopy(name string, blob []byte) bool {
 		return false
 	}
 	// A name such as cpu_manager_state.node1 suits an answer too. Every answer ends with a newline, and no kubelet writes one.
-	mayBeAnswer := bytes.HasSuffix(blob, []byte("\n"))
+	isBrokenJSON := bytes.HasPrefix(blob, []byte("{")) && json.NewDecoder(bytes.NewReader(blob)).Decode(new(json.RawMessage)) != nil
+	mayBeAnswer := bytes.HasSuffix(blob, []byte("\n")) && !isBrokenJSON
 	return endsLikeCopy().MatchString(name) || (endsInDigit().MatchString(name) && !mayBeAnswer)
 }
 

@@ -145,8 +145,10 @@ func TestWriteTellsReportsFromCopies(t *testing.T) {
 	for _, report := range []string{"cpu_manager_state-report-20270101", "cpu_manager_state.node1"} {
 		says(t, write+report, exitGood)
 		says(t, write+report, exitGood)
-		setContent(t, dir+report, "\x00\x00")
-		says(t, write+report, exitUsage, "a copy of a state file")
+		for _, damaged := range []string{"\x00\x00", "{\"poli\n"} {
+			setContent(t, dir+report, damaged)
+			says(t, write+report, exitUsage, "a copy of a state file")
+		}
 	}
 	for _, name := range []string{"cpu_manager_state.1", "cpu_manager_state.bak2", "cpu_manager_state(1)", "node1-cpu_manager_state"} {
 		says(t, write+name, exitGood)
