@@ -111,8 +111,20 @@ func (ch crossChecker) missingSetting() string {
 		return "memoryManagerPolicy"
 	case hadStaticMemory && cfg.StaticMemory() && len(cfg.ReservedMemory) == 0:
 		return "reservedMemory"
+	case cfg.StaticCPU() && !hadStaticCPU && ch.existsAfterCheckByTalos(startup.CPUManagerState):
+		return "cpuManagerPolicy"
+	case cfg.StaticMemory() && !hadStaticMemory && ch.existsAfterCheckByTalos(startup.MemoryManagerState):
+		return "memoryManagerPolicy"
 	}
 	return ""
+}
+
+// existsAfterCheckByTalos reports whether a state file exists although Talos has finished its check. Talos would have deleted a
+// file with another policy, so a kubelet has probably written that policy because of a flag.
+func (ch crossChecker) existsAfterCheckByTalos(file string) bool {
+	_, exists := ch.snap.Files[file]
+	awaits, isKnown := ch.snap.AwaitsTalos[file]
+	return exists && isKnown && !awaits
 }
 
 // mayLackFlagValue reports whether a flag without a value may be why the kubelet cannot load the configuration cfg, which

@@ -15,7 +15,7 @@ const sameMoment = 2 * time.Second
 // files, and then starts the kubelet. So a later start, or a later change of a state file, shows that the check is over.
 func (r *reader) findAwaitedChecks() map[string]bool {
 	hasOriginalTimes := r.snap.Live && r.opts.Archive == nil
-	// The order matters only to a kubelet that fails. Other archives do without it, so that an older ckpt can read them.
+	// The order matters only to a kubelet that fails. Archives of healthy nodes omit it, so that an older ckpt can read them.
 	if !r.snap.IsTalos() || !hasOriginalTimes || !r.mayFailToStart() {
 		return nil
 	}

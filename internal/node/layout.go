@@ -169,7 +169,8 @@ func (l *Layout) IsTalos() bool { return l.Distribution == "Talos" }
 func (l *Layout) LacksExtraArgs() bool { return l.IsTalos() && len(l.Omitted) > 0 }
 
 // PassExtraArgs is the next step if [Layout.LacksExtraArgs] matters to an answer.
-const PassExtraArgs = "look up the kubelet's extraArgs in the machine configuration, and pass them with --kubelet-flags"
+const PassExtraArgs = "look up the kubelet's extraArgs in the machine configuration, " +
+	"and add them to each ckpt command as --kubelet-flags='--NAME=VALUE' (or --kubelet-flags='' if there are none)"
 
 // UsesKubeadm reports whether the kubelet gets arguments from one of kubeadm's files.
 func (l *Layout) UsesKubeadm() bool {

@@ -28,7 +28,7 @@ type talosNode struct {
 }
 
 func (c talosNode) write(t *testing.T) (dir string) {
-	n, dir := newFakeNode(t), t.TempDir()
+	n, dir := newFakeNode(t), socketDir(t)
 	n.StartContainers()
 	if c.change != nil {
 		c.change(n)
@@ -94,6 +94,12 @@ func TestWhenTalosDeletes(t *testing.T) {
 		"unknown flags":                {talosNode{release: newTalos, inFlags: true, isGone: true}, "", exitUndecided, "extraArgs", fails},
 		"given flags": {talosNode{release: oldTalos, change: withoutPinning, isGone: true},
 			"--kubelet 1.37 --kubelet-flags=--cpu-manager-policy=static", exitBad, "changed from none to static.", "apply your change"},
+		"flag without dashes":      {damaged, "--kubelet-flags=cpu-manager-policy=static", exitUsage, "", "start"},
+		"damage and assumed gates": {damaged, "--gates CPUManagerPolicyAlphaOptions=true", exitBad, fails, deletes},
+		"unknown flag turns a policy off": {talosNode{release: newTalos, isGone: true, newest: talosCPUFile, change: func(n *fakenode.Node) {
+			withoutPinning(n)
+			n.Config["cpuManagerPolicy"] = "static"
+		}}, "--kubelet 1.37", exitUndecided, "extraArgs", fails},
 		"drained node": {talosNode{release: newTalos, change: withoutAnyPod, inFlags: true}, "", exitGood, deletes, "remove that command"},
 	}) {
 		t.Run(name, func(t *testing.T) {
@@ -136,6 +142,14 @@ func TestFixRepairsWhatTalosKeeps(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRunningKubeletOnTalosLeadsToAReboot(t *testing.T) {
+	root := talosNode{release: newTalos, change: emptyCPUFile}.write(t)
+	saysNot(t, "verify --root "+root, "reboot")
+	listenAsKubelet(t, root+"/var/lib/kubelet")
+	says(t, "verify --root "+root, exitBad, "drain and reboot")
+	says(t, "fix --yes --root "+root, exitUndecided, "drain and reboot", "may still need the repair")
 }
 
 func TestLogOnTalosPointsToExtraArgs(t *testing.T) {

@@ -47,7 +47,8 @@ func (f File) mayComeFromExtraArgs(m *logscan.Finding) bool {
 	}
 	// The two managers spell their policies differently, so one cannot be taken for the other.
 	n, policy := f.LogNode.result.Snapshot, m.Values["policy"]
-	return n.LacksExtraArgs() && policy != n.Configured.CPUManagerPolicy && policy != n.Configured.MemoryManagerPolicy
+	hasConfig := n.Source.Main != nil && !n.Configured.Unreadable
+	return n.LacksExtraArgs() && hasConfig && policy != n.Configured.CPUManagerPolicy && policy != n.Configured.MemoryManagerPolicy
 }
 
 // nodeOfLog returns the answer for the node that the log f is from. Normally a running kubelet counts as evidence that

@@ -206,7 +206,7 @@ func beforeOrAfterFix(edits []Action) []candidate {
 	return []candidate{changing(edits...), changing(late...)}
 }
 
-// waitsForTalos reports whether p is a deletion that only a later check by Talos brings. A failing kubelet that starts after a
+// waitsForTalos reports whether Talos deletes the file of p only at a later boot or change. A failing kubelet that starts after a
 // repair still finds the file.
 func waitsForTalos(s *Scenario, p problem.Problem) bool {
 	if p.Cause != problem.FileDeleted || !deletionOf(s.Node, p.File).IsByTalos() || s.Node.AwaitsTalos[p.File] {

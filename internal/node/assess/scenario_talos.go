@@ -33,7 +33,7 @@ func talosWillDelete(snap *node.Snapshot, d node.Deletion, isReconfigured bool) 
 		return false
 	}
 	refusal := refusalOf(snap, d.Name)
-	// A kubelet that accepts the file keeps running, so it is a boot or a change that leads to its next start.
+	// A kubelet that accepts the file keeps running until a boot or a change of its settings, and Talos checks at both.
 	if isReconfigured || refusal == nil {
 		return true
 	}
@@ -41,14 +41,16 @@ func talosWillDelete(snap *node.Snapshot, d node.Deletion, isReconfigured bool) 
 		return awaits
 	}
 	// The only other sign of a change is an intact file that was written for other settings.
-	objectsLikeTalos := (refusal.Code == finding.PolicyChanged.Code) == (reason == otherPolicy)
-	return isAboutChangedSetting(*refusal) && objectsLikeTalos
+	hasSameReason := (refusal.Code == finding.PolicyChanged.Code) == (reason == otherPolicy)
+	return isAboutChangedSetting(*refusal) && hasSameReason
 }
 
 // asksAboutChange reports whether the question gives the kubelet another release or other settings than it has.
 func asksAboutChange(snap *node.Snapshot, o Options, release string) bool {
 	isNew := func(setting string) bool { return !snap.OwnSource.Has(setting, release) }
-	return isOtherRelease(snap, release) || snap.HasOtherSettings() || slices.ContainsFunc(o.Settings, isNew)
+	changesRelease := snap.Kubelet.Minor() != "" && isOtherRelease(snap, release)
+	replacesConfig := snap.HasOtherSettings() && len(snap.AskedGates) == 0 // --gates only says what to assume
+	return changesRelease || replacesConfig || slices.ContainsFunc(o.Settings, isNew)
 }
 
 // talosDeletionReason returns why a check by Talos would delete the file of d, whose content is taken from files. The result

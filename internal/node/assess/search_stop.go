@@ -74,7 +74,11 @@ func (t *trial) firstRiskyStart(actions []Action) int {
 
 // addNotesForTalos says what the steps cannot prevent on Talos. After each change of the kubelet's settings, Talos compares the
 // state files with them, and restarts even a working kubelet.
-func (out *solution) addNotesForTalos() {
+func (out *solution) addNotesForTalos(n *node.Snapshot) {
+	if n.Kubelet.Running && slices.ContainsFunc(out.actions, func(a Action) bool { return a.phase() == repairing }) {
+		out.addNote("ckpt fix does not write beside a running kubelet, and Talos cannot stop its kubelet. " +
+			"If the kubelet still runs at that step, drain and reboot the node instead, and then check it again")
+	}
 	for _, when := range []phase{reviving, editing} {
 		isEdit := func(a Action) bool {
 			return a.phase() == when && a.File == "" && a.editsSettings()

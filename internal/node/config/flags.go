@@ -58,6 +58,10 @@ func ParseLine(line string) (l Line, err error) {
 	}
 	// A first word without a dash is the program's name, which is dropped.
 	if len(l.words) > 0 && !strings.HasPrefix(l.words[0], "-") {
+		name, _, _ := strings.Cut(strings.TrimSuffix(l.words[0], ":"), "=")
+		if (Flag{Name: name}).tableRow().name != "" {
+			return Line{}, fmt.Errorf("%s lacks its dashes; write --%s=VALUE", name, name)
+		}
 		l.words = l.words[1:]
 	}
 	return l.withPaths(), nil
