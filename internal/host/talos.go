@@ -20,9 +20,10 @@ func (r *reader) findAwaitedChecks() map[string]bool {
 		return nil
 	}
 	configured := later(r.snap.Booted, r.files.modTime(r.ownConfigPath()))
+	started := lastStart(r.files)
 	awaits := map[string]bool{}
 	for _, d := range r.snap.Deleted {
-		used := later(lastStart(r.files), r.files.modTime(path.Join(r.snap.Dir, d.Name)))
+		used := later(started, r.files.modTime(path.Join(r.snap.Dir, d.Name)))
 		if configured.Sub(used).Abs() > sameMoment {
 			awaits[d.Name] = used.Before(configured)
 		}

@@ -2,18 +2,20 @@ package systemd
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 var (
-	shownCommand     = regexp.MustCompile(`(?m)^ExecStart=\{ path=(\S+) ; argv\[\]=\S+(.*) ; ignore_errors=`)
-	shownEnvironment = regexp.MustCompile(`(?m)^Environment=(.*)`)
-	shownEnvFile     = regexp.MustCompile(`(?m)^EnvironmentFiles?=(.*) \(ignore_errors=`)
+	shownCommand     = lazyregexp.New(`(?m)^ExecStart=\{ path=(\S+) ; argv\[\]=\S+(.*) ; ignore_errors=`)
+	shownEnvironment = lazyregexp.New(`(?m)^Environment=(.*)`)
+	shownEnvFile     = lazyregexp.New(`(?m)^EnvironmentFiles?=(.*) \(ignore_errors=`)
 
-	anySpecifier = regexp.MustCompile(`%[%[:alnum:]]`)
-	anyVariable  = regexp.MustCompile(`\$\{?(\w+)`)
+	anySpecifier = lazyregexp.New(`%[%[:alnum:]]`)
+	anyVariable  = lazyregexp.New(`\$\{?(\w+)`)
 	quoting      = strings.NewReplacer(`"`, "", `'`, "", `\`, "")
 )
 
@@ -27,7 +29,7 @@ func (u *Units) StartDiffers(name, shown string) bool {
 	}
 	disk.readUnitFile(u)
 	disk.readDropIns(u)
-	written, commands := disk.settings["ExecStart"], shownCommand.FindAllStringSubmatch(shown, -1)
+	written, commands := disk.settings["ExecStart"], shownCommand().FindAllStringSubmatch(shown, -1)
 	if len(u.Errors) > 0 || len(disk.Errors) > 0 || len(written) != 1 || len(commands) != 1 {
 		return false
 	}
@@ -40,10 +42,7 @@ func (u *Units) StartDiffers(name, shown string) bool {
 	if invalid != nil {
 		return false
 	}
-	var args []string
-	for _, arg := range command.Args {
-		args = append(args, arg.Text)
-	}
+	args := collections.MapSlice(command.Args, func(arg Word) string { return arg.Text })
 	loadedProgram, loadedArgs := path.Clean(commands[0][1]), commands[0][2]
 	if !path.IsAbs(command.Program) { // some versions of systemd show where they have found the program
 		loadedProgram = path.Base(loadedProgram)
@@ -57,7 +56,7 @@ func (u *Units) StartDiffers(name, shown string) bool {
 // variablesDiffer reports whether a variable in args certainly has another value with the loaded settings than with those on disk.
 // systemd reads environment files at each start, so both sides get their present content.
 func (u *Units) variablesDiffer(disk *loader, args, shown string) bool {
-	environment := shownEnvironment.FindStringSubmatch(shown)
+	environment := shownEnvironment().FindStringSubmatch(shown)
 	if environment == nil {
 		return false
 	}
@@ -73,7 +72,7 @@ func (u *Units) variablesDiffer(disk *loader, args, shown string) bool {
 		}
 		loaded.setVariable(name, Word{Text: value})
 	}
-	for _, file := range shownEnvFile.FindAllStringSubmatch(shown, -1) {
+	for _, file := range shownEnvFile().FindAllStringSubmatch(shown, -1) {
 		loaded.readEnvFiles(setting{value: file[1]})
 	}
 	for _, s := range disk.settings["UnsetEnvironment"] {
@@ -81,11 +80,11 @@ func (u *Units) variablesDiffer(disk *loader, args, shown string) bool {
 	}
 	disk.loadEnvironment()
 
-	hasUnknownPath := slices.ContainsFunc(disk.Absent, func(f EnvFile) bool { return anySpecifier.MatchString(f.Path) })
+	hasUnknownPath := slices.ContainsFunc(disk.Absent, func(f EnvFile) bool { return anySpecifier().MatchString(f.Path) })
 	if len(disk.Errors) > 0 || len(loaded.Errors) > 0 || hasUnknownPath {
 		return false
 	}
-	for _, variable := range anyVariable.FindAllStringSubmatch(args, -1) {
+	for _, variable := range anyVariable().FindAllStringSubmatch(args, -1) {
 		name := variable[1]
 		value, isSet := loaded.Env[name]
 		mayBeHidden := !isSet && visible != environment[1]
@@ -101,6 +100,6 @@ func (u *Units) variablesDiffer(disk *loader, args, shown string) bool {
 // matches any other word.
 func wordsDiffer(a, b string) bool {
 	return !slices.EqualFunc(strings.Fields(quoting.Replace(a)), strings.Fields(quoting.Replace(b)), func(a, b string) bool {
-		return a == b || anySpecifier.MatchString(a) || anySpecifier.MatchString(b)
+		return a == b || anySpecifier().MatchString(a) || anySpecifier().MatchString(b)
 	})
 }

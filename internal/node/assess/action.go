@@ -275,7 +275,7 @@ func afterActions(s *Scenario, actions []Action) *Scenario {
 		snap.Config = snap.Source.Config()
 	}
 	editsBeforeFix := slices.ContainsFunc(actions, func(a Action) bool { return a.editsSettings() && a.phase() < repairing })
-	changed := s.derived(withoutDeletedFiles(snap, editsBeforeFix || asksAboutChange(s.Node, s.Options, s.Start.Release)))
+	changed := s.derived(withoutDeletedFiles(snap, editsBeforeFix || asksToReconfigureTalos(s.Node, s.Options, s.Start.Release)))
 	changed.Plan = nil // ckpt fix has to be planned again for the changed node
 	changed.evicted = slices.ContainsFunc(actions, Action.evicts)
 	changed.drained = slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == Drain })

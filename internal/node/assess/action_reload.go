@@ -27,7 +27,7 @@ func (cmd commands) withReload(actions []Action) (all []Action) {
 
 // editsUnit reports whether an action edits a systemd unit or one of its drop-ins. Alternatives do not count.
 func (cmd commands) editsUnit(a Action) bool {
-	isEdit := a.Kind == SetConfig || a.Kind == RemoveConfig || a.Kind == CorrectConfig || a.isManualEdit
+	isEdit := a.editsSettings() || a.isManualEdit
 	// If no file is named for a flag, the operator may well put it into the unit.
 	isFlagOfUnit := a.Flag != "" && a.File == "" && cmd.Node.Service != "" && cmd.Node.GeneratedFrom == ""
 	return isEdit && !a.Instead && (node.IsUnitFile(a.File) || isFlagOfUnit)

@@ -146,8 +146,11 @@ func (ch deletedFileCheck) candidates(p problem.Problem) (all []candidate) {
 
 // failsAsInstalled reports whether the kubelet is down, and cannot start even without the planned change.
 func (ch deletedFileCheck) failsAsInstalled() bool {
+	if ch.Node.Kubelet.Running {
+		return false
+	}
 	installed := ch.installedScenario()
-	return !ch.Node.Kubelet.Running && installed != nil && installed.Start.Error != ""
+	return installed != nil && installed.Start.Error != ""
 }
 
 // editsPreventingDeletion is for a node that deletes a state file only if the file no longer fits its configuration or

@@ -88,11 +88,6 @@ func decisiveProblems(found []problem.Problem) []problem.Problem {
 	return filter(found, func(p problem.Problem) bool { return !p.Warning && !p.Consequence })
 }
 
-// isOneOf reports whether the problem p has the code of one of the given findings.
-func isOneOf(p problem.Problem, rows ...finding.Row) bool {
-	return slices.ContainsFunc(rows, func(row finding.Row) bool { return row.Code == p.Code })
-}
-
 // isConfigProblem reports whether the kubelet refuses its configuration, whatever the state files say.
 func isConfigProblem(p problem.Problem) bool {
 	return isOneOf(p, finding.ConfigRefused, finding.ConfigUnfit, finding.NoConfigKind, finding.NoCPUs, finding.ReservedSum)

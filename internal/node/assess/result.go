@@ -76,7 +76,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 		planned := len(o.Settings) > 0 || isOtherRelease(snap, start.Release)
 		s := &Scenario{Node: atStart, Start: start, Find: find, Options: o, Planned: planned,
 			undeleted: snap, mismatched: len(r.Mismatches) > 0}
-		if snap.IsTalos() && asksAboutChange(snap, o, start.Release) {
+		if asksToReconfigureTalos(snap, o, start.Release) {
 			s.Node = withoutDeletedFiles(atStart, true /* isReconfigured */)
 			starts[i] = s.simulateStart().Start // this release and machine have just been simulated
 		}

@@ -96,5 +96,10 @@ func deletedBy(d node.Deletion) string {
 
 // isAboutChangedSetting reports whether p is a conflict between a setting and a state file that was written for another value.
 func isAboutChangedSetting(p problem.Problem) bool {
-	return p.Code == finding.PolicyChanged.Code || p.Code == finding.ReservedCPUs.Code || p.Code == finding.ReservedMemory.Code
+	return isOneOf(p, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory)
+}
+
+// isOneOf reports whether the problem p has the code of one of the given findings.
+func isOneOf(p problem.Problem, rows ...finding.Row) bool {
+	return slices.ContainsFunc(rows, func(row finding.Row) bool { return row.Code == p.Code })
 }

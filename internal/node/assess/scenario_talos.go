@@ -32,9 +32,12 @@ func talosWillDelete(snap *node.Snapshot, d node.Deletion, isReconfigured bool) 
 	if reason == "" {
 		return false
 	}
+	if isReconfigured {
+		return true
+	}
 	refusal := refusalOf(snap, d.Name)
 	// A kubelet that accepts the file keeps running until a boot or a change of its settings, and Talos checks at both.
-	if isReconfigured || refusal == nil {
+	if refusal == nil {
 		return true
 	}
 	if awaits, isKnown := snap.AwaitsTalos[d.Name]; isKnown {
@@ -45,8 +48,11 @@ func talosWillDelete(snap *node.Snapshot, d node.Deletion, isReconfigured bool) 
 	return isAboutChangedSetting(*refusal) && hasSameReason
 }
 
-// asksAboutChange reports whether the question gives the kubelet another release or other settings than it has.
-func asksAboutChange(snap *node.Snapshot, o Options, release string) bool {
+// asksToReconfigureTalos reports whether the question changes the release or the settings of a kubelet on Talos.
+func asksToReconfigureTalos(snap *node.Snapshot, o Options, release string) bool {
+	if !snap.IsTalos() {
+		return false
+	}
 	isNew := func(setting string) bool { return !snap.OwnSource.Has(setting, release) }
 	changesRelease := snap.Kubelet.Minor() != "" && isOtherRelease(snap, release)
 	replacesConfig := snap.HasOtherSettings() && len(snap.AskedGates) == 0 // --gates only says what to assume

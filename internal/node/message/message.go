@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // Topic is a group of messages that call for the same action. It is a section of docs/errors.md.
@@ -170,11 +171,11 @@ func (t Text) Split() (literals, names []string) {
 	return placeholder.Split(string(t), -1), names
 }
 
-var managerPrefix = regexp.MustCompile(`^\[(\w+)\] `)
+var managerPrefix = lazyregexp.New(`^\[(\w+)\] `)
 
 // CutManager removes a prefix such as "[memorymanager] ". manager is the word in brackets, or "" if there is no prefix.
 func (t Text) CutManager() (manager string, rest Text) {
-	prefix := managerPrefix.FindStringSubmatch(string(t))
+	prefix := managerPrefix().FindStringSubmatch(string(t))
 	if prefix == nil {
 		return "", t
 	}
