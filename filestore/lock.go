@@ -125,8 +125,7 @@ func (s *Store) tryLock(path string) (File, error) {
 	if locked {
 		return f, nil
 	}
-	// A file that was already there may be another process's lock. So may a new one, but only if that process has come in just now
-	// and locks work for it.
+	// After a failure, remove the file only if this call has created it. Another process may hold a lock on an older file.
 	if err != nil && how == created {
 		s.unlock(f, path)
 		return nil, err
@@ -147,8 +146,8 @@ const (
 	readOnly                // the file was already there, and cannot be written
 )
 
-// openLockFile opens the file for writing if it can, because NFSv4 grants an exclusive lock only then. Other file systems also lock
-// another user's file, which can only be read.
+// openLockFile opens the file for writing if it can, because NFSv4 grants an exclusive lock only then. Another user's file is opened
+// for reading, which is enough on other file systems.
 func (s *Store) openLockFile(path string) (File, opening, error) {
 	f, err := s.fs.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
 	if !errors.Is(err, fs.ErrExist) && !errors.Is(err, fs.ErrPermission) {

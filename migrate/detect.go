@@ -14,7 +14,7 @@ import (
 // whole value, computed with 0 in that field. The checksum is verified when a document is read, and set when one is written. So the
 // up and down functions only convert, and your value is never changed.
 //
-// names has the names that the types had in the release that wrote this version. It needs each type that was renamed or moved to
+// names has the names that the types had in the release that wrote this version. List each type that was renamed or moved to
 // another package, including the types of fields. It may be nil if there is no such type.
 //
 // sum returns the address of the checksum field. T may be a struct or a pointer to one; both give the same checksum. Sealed allocates

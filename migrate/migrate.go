@@ -59,8 +59,8 @@ func First[T any](name string) Version[T] { return Version[T](chain.First[T](nam
 // type keeps its content in such a field, unpack the content in the function that you pass to [Version.Verified]. Otherwise down
 // produces a valid file without that content.
 //
-// If up or down returns a [Version.Verified] version, it must seal its result: it sets that type's checksum with Names.Seal. They
-// need not set the checksum of a [Version.Sealed] version.
+// If up or down returns a [Version.Verified] version, it must seal its result: it sets that type's checksum with Names.Seal. Neither
+// function needs to set the checksum of a [Version.Sealed] version.
 func Next[Old, New any](before Version[Old], name string, up func(Old) (New, error), down func(New) Old) Version[New] {
 	return Version[New](chain.Next(before.chain(), name, up, down))
 }

@@ -57,8 +57,8 @@ func (u LoadedUnit) CompareWithDisk(root string) Staleness {
 	if u.AsksForReload && (mayHaveChanged || !seesAllFiles || !slices.EqualFunc(onDisk, u.Files, files.isSamePath)) {
 		return Stale
 	}
-	// systemd misses a change that keeps an old modification time. The command line is compared only after a sign of a change, so
-	// that a reload ends the request even if ckpt reads the unit differently from systemd.
+	// systemd misses a change that keeps an old modification time. Compare the command lines, but only if something may have changed.
+	// Otherwise a unit that ckpt misreads would still be Stale after every reload.
 	if (mayHaveChanged || u.AsksForReload) && seesAllFiles && units.StartDiffers(u.Name, u.Start) {
 		return Stale
 	}
@@ -88,7 +88,7 @@ func (u LoadedUnit) loadTime(files nodeFiles) time.Time {
 
 const generatorDir = "/run/systemd/generator" // there are also generator.early and generator.late
 
-// isGenerated reports whether a path belongs to a generator. Generators run during a reload, so their files are newer than its start.
+// isGenerated reports whether a path belongs to a generator. Generators run during a reload, so their files look like later edits.
 func isGenerated(path string) bool { return strings.HasPrefix(path, generatorDir) }
 
 // editedSince reports whether a file of a unit has changed since t. Unlike touchedSince, it is false in doubt, and ignores the

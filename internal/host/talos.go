@@ -8,7 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// sameMoment is the difference up to which the times of two files do not show which came first.
+// sameMoment is a tolerance. If the times of two files are this close, their order counts as unknown.
 const sameMoment = 2 * time.Second
 
 // findAwaitedChecks returns the value of Snapshot.AwaitsTalos. Talos writes the kubelet's configuration, checks the state

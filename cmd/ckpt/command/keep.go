@@ -79,7 +79,7 @@ func isNamedLikeCopy(name string, blob []byte) bool {
 	if kubelet.KindOfName(name) == "" {
 		return false
 	}
-	// A name such as cpu_manager_state.node1 suits an answer too. Every answer ends with a newline, and no kubelet writes one.
+	// A name such as cpu_manager_state.node1 suits an answer too. Every answer ends with a newline, but a kubelet's file does not.
 	isBrokenJSON := bytes.HasPrefix(blob, []byte("{")) && json.NewDecoder(bytes.NewReader(blob)).Decode(new(json.RawMessage)) != nil
 	mayBeAnswer := bytes.HasSuffix(blob, []byte("\n")) && !isBrokenJSON
 	return endsLikeCopy().MatchString(name) || (endsInDigit().MatchString(name) && !mayBeAnswer)

@@ -70,7 +70,7 @@ func (o *migrateOptions) answerOfVerify(f *migratedFile, release string, search 
 // explainFault words the refusal of a file that is damaged, corrupt or inconsistent, as ckpt verify does for the target release.
 func (o *migrateOptions) explainFault(cmd *cobra.Command, f *migratedFile) {
 	switch forTarget := o.answerOfVerify(f, o.to.Release, nil /* search */); {
-	case forTarget.IgnoresCorruptNewerCopy: // verify says that the target can read the file, which is no reason for a refusal
+	case forTarget.IgnoresCorruptNewerCopy: // verify's sentence would say that the target can read the file
 		f.refusal = ", because its copy for newer kubelets is corrupt"
 	case forTarget.Outcome == assess.Bad:
 		f.refusal = ". It" + forTarget.Sentence

@@ -11,8 +11,8 @@ import (
 // NeedDaemonReload. If systemd does not answer, the unit is stale only if asksForReload is set.
 func staleness(ctx context.Context, unit string, asksForReload bool) host.Staleness {
 	if asksForReload {
-		// From systemd 255, all units have that property if one unit is enabled, disabled or masked without a reload, as by snapd.
-		// init.scope shows that, because it has no unit file that could change.
+		// From systemd 255, every unit has NeedDaemonReload=yes after any unit is enabled, disabled or masked without a reload.
+		// snapd does that. init.scope has no unit file, so it has the value only in that case.
 		if scope, _ := unitProperties(ctx, "init.scope", "NeedDaemonReload"); scope["NeedDaemonReload"] != "yes" {
 			return host.Stale
 		}

@@ -37,7 +37,7 @@ func (u *Units) StartDiffers(name, shown string) bool {
 	if err != nil || rest != "" || len(words) == 0 {
 		return false
 	}
-	words[0] = ":" + words[0] // systemctl shows the variables unexpanded
+	words[0] = ":" + words[0] // this prefix leaves the variables unexpanded, as systemctl shows them
 	command, invalid := disk.newCommand(written[0], words)
 	if invalid != nil {
 		return false

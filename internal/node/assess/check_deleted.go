@@ -130,7 +130,7 @@ func (ch deletedFileCheck) candidates(p problem.Problem) (all []candidate) {
 		all = append(ch.editsPreventingDeletion(p.File), ch.editsShowingFlagsToTalos(p.File)...)
 	}
 	if deletion.IsByTalos() && ch.Planned && ch.failsAsInstalled() {
-		// The steps that bring the kubelet up repair the file before the planned change makes Talos check it.
+		// Bring the kubelet up first. That repairs the file, so Talos keeps it at the planned change.
 		all = append(all, candidate{needsKubelet: true})
 	}
 	if deletion.File != "" {

@@ -78,7 +78,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 			undeleted: snap, mismatched: len(r.Mismatches) > 0}
 		if asksToReconfigureTalos(snap, o, start.Release) {
 			s.Node = withoutDeletedFiles(atStart, true /* isReconfigured */)
-			starts[i] = s.simulateStart().Start // this release and machine have just been simulated
+			starts[i] = s.simulateStart().Start // never nil, because the simulation above has succeeded
 		}
 		r.Answers = append(r.Answers, qualifiedAnswerFor(s))
 	}

@@ -32,7 +32,7 @@ func (t *trial) againstEarlyStart(actions []Action) (ordered []Action, needsStop
 	return ordered, false
 }
 
-// precedesEdits reports whether a has to come before any edit, at which Talos would delete a file that lists offline CPUs.
+// precedesEdits reports whether a has to come before all edits. An edit makes Talos delete a CPU file that lists offline CPUs.
 func (t *trial) precedesEdits(a Action) bool {
 	return a.bringsCPUsOnline() && deletionOf(t.search.node.Node, startup.CPUManagerState).When == node.IfUnfit
 }

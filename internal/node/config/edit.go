@@ -49,7 +49,8 @@ func (s Source) Edited(edits []Edit, releases []string) Source {
 	return s.withFiles(func(f File) File { return f.edited(byFile[f.Name]) })
 }
 
-// MainOnly returns the source without its flags and drop-ins. A change is left out too if it needs an edit of one of those.
+// MainOnly returns the source without its flags and drop-ins. It also drops each planned change that would be made in a
+// flag or a drop-in.
 func (s Source) MainOnly() Source {
 	s.changes = slices.DeleteFunc(slices.Clone(s.changes), func(c change) bool {
 		place := s.Place(strings.Join(c.path, "."))

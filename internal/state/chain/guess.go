@@ -51,7 +51,8 @@ func (v Version[T]) warnOfGuesses(written []byte) {
 		"because Sealed has to guess whether these omitempty fields are nil or empty: %s. "+
 		"Set each field in the function sum that you pass to Sealed. "+
 		"If the file's reader initializes the field before it decodes, as the kubelet does, write: if len(%[4]s) == 0 { %[4]s = %[5]s{} }. "+
-		"If the reader leaves the field nil, use nil in place of the empty value. Skip a field if a pointer to it is nil.",
+		"If the reader leaves the field nil, use nil in place of the empty value. "+
+		"If the field is behind a pointer, check that pointer first.",
 		v.Name(), typ, strings.Join(paths, ", "), example, exampleType))
 }
 
