@@ -162,7 +162,7 @@ func probableNodeDir(member string) (dir string, ok bool) {
 	if root, _, inKubeletDir := strings.Cut(member+"/", node.StateDir+"/"); inKubeletDir {
 		return path.Clean("/" + root), true // such as /node-1 for /node-1/var/lib/kubelet/config.yaml
 	}
-	if isStateName(path.Base(member)) || strings.HasSuffix(member, manifestFile) {
+	if IsStateName(path.Base(member)) || strings.HasSuffix(member, manifestFile) {
 		return path.Dir(member), true
 	}
 	return "", false

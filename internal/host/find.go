@@ -59,7 +59,7 @@ func NodeOfFile(opts Options, file string) (owner Options, onNode string, ok boo
 // It tries the nearest copy of a node that contains the file, or else the node at opts. ok is true only if the file lies directly
 // in the --root-dir of that node's kubelet.
 func nodeWithCustomRootDir(opts Options, file string) (owner Options, onNode string, ok bool) {
-	if !isStateName(path.Base(file)) {
+	if !IsStateName(path.Base(file)) {
 		return opts, "", false
 	}
 	s := newSearch(opts)
@@ -113,8 +113,8 @@ func looksLikeStateFile(name string) bool { return kubelet.KindOfName(name) != "
 
 var stateFiles = sync.OnceValue(kubelet.Files)
 
-// isStateName reports whether base is exactly the base name of one of the kubelet's state files.
-func isStateName(base string) bool {
+// IsStateName reports whether base is exactly the base name of one of the kubelet's state files.
+func IsStateName(base string) bool {
 	for _, f := range stateFiles() {
 		if path.Base(f.Name) == base {
 			return true

@@ -110,7 +110,7 @@ var compressedTrees = []string{"/usr/share/", "/lib/modules/", "/lib/firmware/"}
 // Below compressedTrees, such as /usr/share, every compressed file counts as an archive, because looking into each of them
 // would take too long.
 func peekForArchive(h *tar.Header, content io.Reader) (whole io.Reader, isArchive bool) {
-	if isStateName(path.Base(h.Name)) {
+	if IsStateName(path.Base(h.Name)) {
 		return content, false // it is judged as a state file, whatever it contains
 	}
 	buffered := bufio.NewReaderSize(content, int(min(h.Size, unpack.HeadSize)))

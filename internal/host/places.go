@@ -133,7 +133,7 @@ func (p *Places) addFile(file string) (added bool) {
 		return true
 	}
 	// A file with the name of a state file is judged as one, whatever it contains.
-	isArchive := unpack.Recognize(head) && !isStateName(filepath.Base(file))
+	isArchive := unpack.Recognize(head) && !IsStateName(filepath.Base(file))
 	if isArchive {
 		if info, err := p.files.Stat(file); err == nil {
 			p.size += info.Size() // the total for Progress

@@ -250,7 +250,7 @@ func (s *search) searchFile(file string) []match {
 	}
 	isArchive, err := s.hasArchiveContent(file)
 	switch {
-	case isArchive && !isStateName(path.Base(file)): // the exact name of a state file counts for more than the content
+	case isArchive && !IsStateName(path.Base(file)): // the exact name of a state file counts for more than the content
 		return []match{{archive: file}}
 	case isHidden(file): // such as an editor's lock or swap file
 		return nil

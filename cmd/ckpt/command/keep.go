@@ -36,7 +36,7 @@ func whyToKeep(cmd *cobra.Command, paths []string, file string) string {
 	name, fullPaths := filepath.Base(file), absolutePaths(file)
 	// These names are refused even for a new file, because a program would read the answer as its own data.
 	switch {
-	case slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool { return filepath.Base(f.Name) == name }):
+	case host.IsStateName(name):
 		return "a state file of the kubelet"
 	case slices.ContainsFunc(fullPaths, func(path string) bool { return dradriver.DriverAt(filepath.ToSlash(path)) != "" }):
 		return "the checkpoint of another program"
