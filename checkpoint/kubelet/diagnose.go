@@ -103,8 +103,10 @@ func Diagnose(ctx context.Context, blob []byte, o DiagnoseOptions) []Explanation
 	if x, sound := v.explainIntact(); sound {
 		return x
 	}
-	all := knownFiles(kinds)
-	if k := kindNamed(v.Kind); k != nil {
+	var all knownFiles
+	if k := kindNamed(v.Kind); k == nil {
+		all = likelyKindsFirst(blob)
+	} else {
 		all = knownFiles{k}
 		if v.Kind == Allocated && o.kind() == "" {
 			all = append(all, kindNamed(DRA)) // only the embedded JSON distinguishes these two kinds

@@ -1,6 +1,7 @@
 package kubelet
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/cpumanager"
@@ -9,6 +10,21 @@ import (
 
 // knownFiles lists the kinds that a damaged file may be. It implements [diagnosis.Core].
 type knownFiles []kind
+
+// likelyKindsFirst returns all kinds, and starts with those of which blob has a distinctive name. The order matters, because the
+// checksum of embedded JSON can also match if the file is read as another kind.
+func likelyKindsFirst(blob []byte) knownFiles {
+	isInBlob := func(mark []string) bool { return len(mark) == 1 && bytes.Contains(blob, []byte(`"`+mark[0])) }
+	var likely, others knownFiles
+	for _, k := range kinds {
+		if slices.ContainsFunc(k.Marks(), isInBlob) {
+			likely = append(likely, k)
+		} else {
+			others = append(others, k)
+		}
+	}
+	return append(likely, others...)
+}
 
 // Good reports whether blob is a file of one of the kinds whose deciding checksum matches, and whether all of its
 // checksums do.

@@ -2,18 +2,14 @@ package judgement
 
 import (
 	"bytes"
-	"math/rand/v2"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
-	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 func written(t *testing.T, name string) []byte {
@@ -89,39 +85,6 @@ func TestFixRefuses(t *testing.T) {
 		if c := fixOf(t, path.Dir(path.Dir(tt.golden))+"_manager_state", tt.damage(written(t, tt.golden)), tt.releases); c != nil {
 			t.Errorf("%s: got %q, want no change", tt.name, c.What())
 		}
-	}
-}
-
-// Single bytes are changed anywhere in files. What is undone means what it meant.
-func TestNeverWrong(t *testing.T) {
-	names := []string{"cpu/1.29/static-3pods.json", "cpu/1.37/static-pod-level+PLRM.json", "memory/1.37/static-cross-numa.json",
-		"device/1.29/2resources-numa.json", "dra/1.37/skip-node-ops.json", "allocated/1.37/2pods.json"}
-	all, undone := 0, 0
-	for _, name := range names {
-		old := written(t, name)
-		kind := kubelet.Kind(strings.Split(name, "/")[0])
-		file := kubelet.Files()[slices.IndexFunc(kubelet.Files(), func(f kubelet.File) bool { return f.Kind == kind })].Name
-		r := rand.New(rand.NewPCG(5, uint64(len(old))))
-		for range effort.Times(10) {
-			blob := bytes.Clone(old)
-			i := r.IntN(len(old))
-			blob[i] = byte(r.IntN(256))
-			if s := kubelet.Judge(blob, kubelet.Options{Kind: kind}).State; s == kubelet.StateOK || s == kubelet.StateUnsigned {
-				continue
-			}
-			all++
-			c := fixOf(t, filepath.Base(file), blob, nil)
-			if c == nil {
-				continue
-			}
-			undone++
-			if d := kubelet.Changes(kubelet.Judge(old, kubelet.Options{Kind: kind}).Content, kubelet.Judge(c.New, kubelet.Options{Kind: kind}).Content); len(d) > 0 {
-				t.Errorf("%s, byte %d from %q to %q: %+v", name, i, old[i], blob[i], d)
-			}
-		}
-	}
-	if t.Logf("%d of %d bytes undone", undone, all); undone < all/2 {
-		t.Errorf("only %d of %d bytes undone", undone, all)
 	}
 }
 

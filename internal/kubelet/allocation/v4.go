@@ -33,6 +33,7 @@ type tagged struct {
 
 var versionV4 = format.Within(format.About{
 	Name:  "v4",
+	Tag:   tagV4,
 	Title: "whole pods in protobuf, and their limits and requests, as a JSON string",
 	Shape: `{"version":"v2","data":"{\"podList\":\"BASE64\",\"entries\":{POD:{\"ContainerResources\":…,` +
 		`\"PodLevelResources\":…,\"EmptyDirVolumeLimits\":…}}}","checksum":N}`,

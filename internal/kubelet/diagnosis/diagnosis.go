@@ -312,7 +312,7 @@ func (e *explainer) confidence() Confidence {
 }
 
 // propose tests whether original is the undamaged file. If the checksum that the newest kubelet checks matches, propose
-// records an explanation and returns true.
+// records an explanation and returns true. It prefers the kubelet's spelling of the name or value that original has mended.
 //
 // description says what happened. If it is empty, the text is derived from the differences between the two files.
 // evidence is an optional sentence that tells the user why the explanation is credible.
@@ -325,7 +325,22 @@ func (e *explainer) propose(original []byte, description, evidence string) bool 
 	if !decidingSumMatches {
 		return false
 	}
-	x := e.explainDifferences(original, description)
+	var x Explanation
+	if description != "" { // only the encoding differs, so the values are not compared
+		firstChange, _, _ := differingRange(original, e.blob)
+		x = Explanation{Kind: KindEncoding, Offset: int64(firstChange), Text: description}
+	} else {
+		tree, v := e.parseOriginal(original)
+		if mended := mendedToken(tree, e.blob); mended != nil {
+			if e.proposeOriginal(e.withKubeletsSpelling(original, mended, v), evidence) {
+				return true
+			}
+			if mended.isIgnored() {
+				return false
+			}
+		}
+		x = e.explainDifferences(tree, v)
+	}
 	if allSumsMatch {
 		x.Was = original
 	} else { // the file's second copy of the state, for older kubelets, may have the same damage

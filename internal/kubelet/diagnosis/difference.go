@@ -195,15 +195,9 @@ func (d difference) change() Change {
 	return Change{Path: d.either().Path(), Old: textOf(d.was), New: textOf(d.now)}
 }
 
-// explainDifferences describes how the damaged file differs from its original, was. A caller that already knows that
-// only the encoding differs passes a description. The values are then not compared.
-func (e *explainer) explainDifferences(was []byte, description string) Explanation {
-	firstChange, _, _ := differingRange(was, e.blob)
-	if description != "" {
-		return Explanation{Kind: KindEncoding, Offset: int64(firstChange), Text: description}
-	}
-	v := e.core.Read(was)[0] // the likeliest version of the original
-	original, current := jsontree.Parse(was, v.Type), e.tree(v.Type)
+// explainDifferences describes how the damaged file differs from its original, which is of version v.
+func (e *explainer) explainDifferences(original *jsontree.Tree, v Version) Explanation {
+	was, current := original.Text, e.tree(v.Type)
 	c := &comparison{version: v, broken: !current.Complete()}
 	if !c.broken {
 		c.compare(original.Top(), current.Top())
@@ -213,6 +207,7 @@ func (e *explainer) explainDifferences(was []byte, description string) Explanati
 	case c.broken: // the JSON does not parse, so only bytes can be compared
 		x.pinpoint(was, e.blob, v)
 	case len(c.differences) == 0:
+		firstChange, _, _ := differingRange(was, e.blob)
 		x.Kind, x.Path, x.Offset = KindEncoding, v.Data, int64(firstChange)
 		x.Text = "the JSON was rewritten with a different order or different white space"
 	default:

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"bytes"
 	"encoding/json"
 	"reflect"
 	"slices"
@@ -150,7 +151,7 @@ func (e *explainer) explainSyntaxError([]Version) {
 	}
 	bytesRead, _ := oldjson.SyntaxOffset(fault.Err) // the error of a fault is always a syntax error
 	errorAt := int(bytesRead) - 1
-	if e.mendLastString(errorAt) {
+	if e.mendOnlySpace() || e.mendLastString(errorAt) {
 		return
 	}
 	if fault.Reason == jsonfault.Truncated && format.EndsWithChecksum(e.blob) {
@@ -170,6 +171,15 @@ func (e *explainer) explainSyntaxError([]Version) {
 		return
 	}
 	e.mendAround(errorAt)
+}
+
+// mendOnlySpace tests whether the only white space within the file has replaced another character. Inserting that character would
+// match the checksum too, but a kubelet writes no white space between values.
+func (e *explainer) mendOnlySpace() bool {
+	const space = " \t\r\n"
+	text := bytes.TrimRight(e.blob, space)
+	at := bytes.IndexAny(text, space)
+	return at >= 0 && at == bytes.LastIndexAny(text, space) && e.mendByte(at)
 }
 
 // mendClosingBrace tests whether a closing brace was removed from the inside of the file. It records the first explanation that
@@ -226,6 +236,10 @@ func (e *explainer) mendLastString(errorAt int) bool {
 	from, end := lastString(e.blob, errorAt)
 	// In embedded JSON, a quotation mark whose backslash was overwritten or removed ends the string too early.
 	if e.mendWith(end-1, end, `\`) || e.mendWith(end, end, `\`) {
+		return true
+	}
+	// The lists [] and [""] have the same checksum, and the empty list is far likelier.
+	if from < end && e.blob[from] == ']' && e.mendWith(from-1, from, "") {
 		return true
 	}
 	// The opening quotation mark may have been another character.

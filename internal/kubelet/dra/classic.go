@@ -71,8 +71,9 @@ func classicVersion[H handle](about format.About) *format.Version[State] {
 		Names: []string{classic}, // the Go type name for the usual text, the whole document
 		Own:   bare,              // the Go type name for the text without resource handles; see classicDoc.OwnDump
 	}
+	about.Tag = "v1"
 	return format.Plain(about, types, sum, func() format.Document[State] {
-		return &classicDoc[H]{Version: "v1", Entries: classicClaims[H]{}}
+		return &classicDoc[H]{Version: about.Tag, Entries: classicClaims[H]{}}
 	})
 }
 

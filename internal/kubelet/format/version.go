@@ -66,6 +66,7 @@ type About struct {
 	Title  string // one line
 	Shape  string // an outline of the JSON, in which words in capitals are placeholders
 	Source string // the Kubernetes source code that defines the version
+	Tag    string // the value of the member "version", if the file has one
 }
 
 // Sum is a stored checksum and what it covers.

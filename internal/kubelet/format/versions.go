@@ -10,6 +10,7 @@ import (
 // Layout describes the structure of one version, and the checksums of a file that is read as that version.
 type Layout struct {
 	Type reflect.Type // the struct that the file is decoded into
+	Tag  string       // see About.Tag
 	// Data is the member that embeds JSON in a string, or empty if there is none. Within lists the Go types of
 	// that JSON, the newest first.
 	Data   string
@@ -53,7 +54,7 @@ func (f *File[S]) fitsAsWell(v *Version[S], identified *reading[S]) bool {
 // layout describes the structure of v: its Go types, the members that store checksums, and the member with embedded
 // JSON, if any. sums are the checksums of a file that was read as v, or nil.
 func (v *Version[S]) layout(sums []Covered) Layout {
-	l := Layout{Sums: sums}
+	l := Layout{Tag: v.Tag, Sums: sums}
 	l.Type, l.Within = v.Types()
 	for _, s := range v.Sums {
 		l.Fields = append(l.Fields, s.Field)
