@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint"
@@ -109,5 +110,25 @@ func TestImportAndExportOfASealedVersion(t *testing.T) {
 		}
 		must(t, s.Update(t.Context(), func(c *claimsV1) error { clear(c.Claims); return nil }))
 		readSealed(t, readFile(t, path))
+	}
+}
+
+func TestStateIsReadAfterAFormIsSet(t *testing.T) {
+	setsNil := sealedV1.Sealed(nil, func(c *sealedClaims) *checksum.Checksum {
+		if len(c.Claims) == 0 {
+			c.Claims = nil
+		}
+		return &c.Checksum
+	})
+	path := filepath.Join(t.TempDir(), "claims")
+	for i, version := range []migrate.Version[sealedClaims]{sealedV1, setsNil, sealedV1} {
+		s := open(t, path, &checkpoint.Options[sealedClaims]{Version: version})
+		must(t, s.Update(t.Context(), func(c *sealedClaims) error {
+			if len(c.Pods) != i {
+				t.Errorf("release %d reads the pods %v", i, c.Pods)
+			}
+			c.Pods[strconv.Itoa(i)] = sealedPod{}
+			return nil
+		}))
 	}
 }

@@ -47,6 +47,10 @@ import (
 // When a version is first written, Sealed calls sum with made-up values to find the fields that it has to guess. It names them in a
 // warning to log/slog, at most once per process for a type. If sum panics on those values, there is no warning.
 //
+// After you set a form, Sealed still reads the files that it wrote while it guessed. So reading an old file does not show whether you
+// chose the right form. Test a rollback instead: write a value with an empty map, and let the old release read that file. If a type has
+// more than six such fields, set all of their forms in the same release.
+//
 // In all other respects, the checksum covers the value as encoding/json decodes it. So an omitted field within an element of a map,
 // slice or array counts as nil unless sum initializes it. Sealed does not warn of such a field.
 //
@@ -110,6 +114,12 @@ func (v Version[T]) Detect(file []byte) (Document, error) {
 			return Document{link.Name, file}, nil
 		}
 		failures = append(failures, err)
+	}
+	// This search is slow, and a file of an older version would pay for it in the loop above.
+	for i, link := range links {
+		if !needsNewer(members, link, links[:i]) && link.WasGuessed(file) {
+			return Document{link.Name, file}, nil
+		}
 	}
 	err := errors.Join(failures...)
 	switch {

@@ -45,6 +45,7 @@ type Link struct {
 	Sealed      bool                    // the version's value has the kubelet's kind of checksum, which is set on encoding
 	HasDown     bool                    // the version can be converted to the one before it
 	Verify      func(data []byte) error // decodes and verifies data; nil unless the version is Sealed or Verified
+	WasGuessed  func(data []byte) bool  // reports whether data that fails Verify is intact, but has forms that Sealed has guessed
 
 	// These are the functions of the same names in package roundtrip, for the version's Go type.
 	MemberNames func() []string
@@ -139,6 +140,7 @@ func (v Version[T]) Links() []Link {
 		MemberNames: roundtrip.MemberNames[T],
 		HasMember:   roundtrip.HasMember[T],
 		Dropped:     roundtrip.Dropped[T],
+		WasGuessed:  func(data []byte) bool { return v.unmarshalGuessed(data) != nil },
 	}
 	if v.isChecked() {
 		newest.Verify = func(data []byte) error {
@@ -158,6 +160,11 @@ func (v Version[T]) Links() []Link {
 func (v Version[T]) Decode(d Document) (value T, err error) {
 	if d.Version == v.Name() {
 		value, err = v.unmarshal(d.JSON)
+		if errors.Is(err, checksum.ErrCorruptCheckpoint) {
+			if guessed := v.unmarshalGuessed(d.JSON); guessed != nil {
+				return *guessed, nil
+			}
+		}
 	} else {
 		value, err = v.older.decode(d)
 	}

@@ -6,9 +6,11 @@ import (
 	"log/slog"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
+	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
 )
 
@@ -83,4 +85,52 @@ func (s *seal[T]) guessedFields(data []byte) (guessed []roundtrip.OmittedField, 
 		}
 	}
 	return guessed, true
+}
+
+// maxMixedForms limits the fields whose forms are combined. Each field doubles the work for a corrupt file, and the chance that its
+// checksum matches by accident.
+const maxMixedForms = 6
+
+// unmarshalGuessed decodes a document that a Sealed version wrote before its function sum set the forms that it sets now. It returns
+// nil for any other document.
+func (v Version[T]) unmarshalGuessed(data []byte) *T {
+	var withNil, withEmpty T
+	if v.seal == nil || json.Unmarshal(data, &withNil) != nil || json.Unmarshal(data, &withEmpty) != nil {
+		return nil
+	}
+	roundtrip.MakeOmittedMaps(&withEmpty)
+	for _, guess := range []*T{&withNil, &withEmpty} {
+		// paths are the fields in which sum contradicts the guess. The first round finds them. sum may have set some of them when
+		// the document was written, so alreadySet has a bit for each.
+		var paths []string
+		for alreadySet := 0; alreadySet < 1<<min(len(paths), maxMixedForms); alreadySet++ {
+			wasGuessed := func(path string) bool {
+				if !slices.Contains(paths, path) {
+					paths = append(paths, path)
+				}
+				return alreadySet>>slices.Index(paths, path)&1 == 0
+			}
+			if value := v.unmarshalWithForms(data, guess, wasGuessed); value != nil {
+				return value
+			}
+		}
+	}
+	return nil
+}
+
+// unmarshalWithForms decodes data if it is intact with the forms of guess in the chosen fields. The result has the forms that sum sets.
+func (v Version[T]) unmarshalWithForms(data []byte, guess *T, isChosen func(path string) bool) *T {
+	value := new(T)
+	if json.Unmarshal(data, value) != nil {
+		return nil
+	}
+	err := v.applySeal(value, func(names checksum.Names, doc any, sum *checksum.Checksum) error {
+		roundtrip.CopyForms(value, guess, isChosen)
+		return names.Verify(doc, sum)
+	})
+	if err != nil || (v.verify != nil && (*v.verify)(value) != nil) {
+		return nil
+	}
+	v.seal.sum(value)
+	return value
 }
