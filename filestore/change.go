@@ -91,8 +91,17 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 func (s *Store) lockKey(ctx context.Context, key string) (unlock func(), err error) {
 	ctx, cancel := withPatience(ctx)
 	defer cancel()
+	_, optional := s.id.(storemark.HasOptionalLocks)
+	createsLockFile := false
+	if optional {
+		_, err := s.fs.Stat(s.helperPath(key, "lck"))
+		createsLockFile = errors.Is(err, fs.ErrNotExist)
+	}
 	unlockKey, err := s.Lock(ctx, key)
-	if _, optional := s.id.(storemark.HasOptionalLocks); optional && errors.Is(err, errNoLocks) {
+	if optional && errors.Is(err, errNoLocks) {
+		if createsLockFile { // only a store that promises no exclusion may remove a file that it has not locked
+			_ = s.fs.Remove(s.helperPath(key, "lck"))
+		}
 		return func() {}, nil
 	}
 	if err != nil {

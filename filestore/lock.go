@@ -107,13 +107,13 @@ var errNoLocks = errors.New("the file system does not support locks")
 
 // tryLock returns the locked file, or nil if another process has it.
 func (s *Store) tryLock(path string) (File, error) {
-	f, how, err := s.openLockFile(path)
+	f, isReadOnly, err := s.openLockFile(path)
 	if errors.Is(err, fs.ErrNotExist) { // somebody has removed the directory
 		var d File
 		d, err = s.openDir()
 		if err == nil {
 			closeQuietly(d)
-			f, how, err = s.openLockFile(path)
+			f, isReadOnly, err = s.openLockFile(path)
 		}
 	}
 	if err != nil {
@@ -125,40 +125,23 @@ func (s *Store) tryLock(path string) (File, error) {
 	if locked {
 		return f, nil
 	}
-	// After a failure, remove the file only if this call has created it. Another process may hold a lock on an older file.
-	if err != nil && how == created {
-		s.unlock(f, path)
-		return nil, err
-	}
+	// The file stays, even if this call has created it. Another process may have locked it since.
 	closeQuietly(f)
-	if how == readOnly && errors.Is(err, syscall.EBADF) {
+	if isReadOnly && errors.Is(err, syscall.EBADF) {
 		return nil, nil // on NFSv4, another user's file counts as locked until it is removed
 	}
 	return nil, err
 }
 
-// An opening says how a lock file was opened.
-type opening int
-
-const (
-	created  opening = iota // this call made the file, and opened it for writing
-	writable                // the file was already there
-	readOnly                // the file was already there, and cannot be written
-)
-
 // openLockFile opens the file for writing if it can, because NFSv4 grants an exclusive lock only then. Another user's file is opened
 // for reading, which is enough on other file systems.
-func (s *Store) openLockFile(path string) (File, opening, error) {
-	f, err := s.fs.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
-	if !errors.Is(err, fs.ErrExist) && !errors.Is(err, fs.ErrPermission) {
-		return f, created, err
+func (s *Store) openLockFile(path string) (f File, isReadOnly bool, err error) {
+	f, err = s.fs.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
+	if !errors.Is(err, fs.ErrPermission) && !errors.Is(err, syscall.EROFS) {
+		return f, false, err
 	}
-	// The holder may remove the file at any moment, so these calls also have O_CREATE.
-	if f, err := s.fs.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644); err == nil {
-		return f, writable, nil
-	}
-	f, err = s.fs.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o644)
-	return f, readOnly, err
+	f, err = s.fs.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o644) // the holder may have removed the file meanwhile
+	return f, true, err
 }
 
 // lockOpenFile reports whether it has locked f while f was still at path.

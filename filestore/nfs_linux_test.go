@@ -19,9 +19,10 @@ import (
 // sharedOS is a file system that other users write too.
 type sharedOS struct {
 	filestore.OS
-	nfs     bool   // as on NFSv4, locking a read-only descriptor fails with EBADF
-	full    bool   // no file can be created
-	foreign string // while the file of this name exists, it belongs to another user
+	nfs      bool   // as on NFSv4, locking a read-only descriptor fails with EBADF
+	full     bool   // no file can be created
+	foreign  string // while the file of this name exists, it belongs to another user
+	released bool   // that user removes the file just after this one was refused to write it
 }
 
 func (o sharedOS) Open(name string) (sharedFile, error) { return o.OpenFile(name, os.O_RDONLY, 0) }
@@ -31,7 +32,10 @@ func (o sharedOS) OpenFile(name string, flag int, perm fs.FileMode) (sharedFile,
 	if o.full && flag&os.O_CREATE != 0 {
 		return sharedFile{}, syscall.EDQUOT
 	}
-	if writes && flag&os.O_EXCL == 0 && filepath.Base(name) == o.foreign {
+	if _, statErr := os.Stat(name); writes && filepath.Base(name) == o.foreign && statErr == nil {
+		if o.released {
+			_ = os.Remove(name)
+		}
 		return sharedFile{}, syscall.EACCES
 	}
 	f, err := os.OpenFile(name, flag, perm)
@@ -121,7 +125,51 @@ func TestFileSystemWithoutLocks(t *testing.T) {
 				}
 			}
 			wantValue(t, s, "k", "old")
-			wantFiles(t, s, ".held.lck", "k")
+			wantFiles(t, s, ".held.lck", ".k.lck", ".probe.lck", "k")
 		})
 	}
+}
+
+// racedOS lets a rival act between the opening of a file and its locking. The locking then fails.
+type racedOS struct {
+	sharedOS
+	rival *func()
+}
+
+func (o racedOS) OpenFile(name string, flag int, perm fs.FileMode) (sharedFile, error) {
+	f, err := os.OpenFile(name, flag, perm)
+	if strings.HasSuffix(name, ".lck") {
+		(*o.rival)()
+	}
+	return sharedFile{File: f, lockable: false}, err
+}
+
+func TestFailedLockKeepsTheLockOfARival(t *testing.T) {
+	holder := open(t, t.TempDir())
+	takeLock := func() {
+		unlock, err := holder.Lock(t.Context(), "k")
+		must(t, err)
+		t.Cleanup(unlock)
+	}
+	failing, err := filestore.Open(racedOS{rival: &takeLock}, holder.Dir())
+	must(t, err)
+	if _, err := failing.Lock(t.Context(), "k"); !errors.Is(err, syscall.EBADF) {
+		t.Fatalf("got %v, want the error of flock", err)
+	}
+
+	third, err := filestore.Open(&another{}, holder.Dir())
+	must(t, err)
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	if _, err := third.Lock(ctx, "k"); !errors.Is(err, filestore.ErrLocked) {
+		t.Errorf("got %v while the lock is held, want ErrLocked", err)
+	}
+}
+
+func TestLockFileOfAnotherUserDisappears(t *testing.T) {
+	s, err := filestore.Open(sharedOS{foreign: ".k.lck", released: true}, t.TempDir())
+	must(t, err)
+	must(t, os.WriteFile(s.Path(".k.lck"), nil, 0o644))
+	must(t, s.Write("k", nil))
+	wantFiles(t, s, "k")
 }

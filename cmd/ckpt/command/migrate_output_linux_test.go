@@ -23,9 +23,17 @@ func TestMigrateWithoutLocks(t *testing.T) {
 	if backups, _ := filepath.Glob("*.ckpt-backup-*"); len(backups) != 1 || contentOf(t, backups[0]) != "old" {
 		t.Errorf("the backups are %q, want one with the old content", backups)
 	}
-	says(t, "migrate --kubelet 1.37 source --in-place", exitUndecided, "the file system does not support locks")
+	for _, destination := range []string{"--in-place", "-o cpu_manager_state"} {
+		says(t, "migrate --kubelet 1.37 source "+destination, exitUndecided, "the file system does not support locks")
+	}
 	if hidden, _ := filepath.Glob(".*"); len(hidden) > 0 || contentOf(t, "source") != v2 {
 		t.Errorf("the source has changed, or these files are left: %q", hidden)
+	}
+
+	setContent(t, ".new.lck", "") // another process may hold this lock
+	says(t, "migrate --kubelet 1.35 source -o new", exitGood)
+	if _, err := os.Stat(".new.lck"); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -167,6 +167,11 @@ func (j *Job) Apply(ctx context.Context) error {
 	if hasNewStep {
 		return ErrChanged
 	}
+	if len(j.Plan.Files) > 0 {
+		if err := j.openDir().CheckLocks(ctx); err != nil {
+			return fmt.Errorf("nothing was changed: %w", err)
+		}
+	}
 	if j.Steps.Stop && len(j.Plan.Files) > 0 {
 		if err := j.checkWritesCanBeMade(ctx); err != nil {
 			return err

@@ -2,6 +2,7 @@ package rewrite
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -40,6 +41,24 @@ func (d *Dir) CheckAccess(files []File) error {
 		}
 	}
 	return nil
+}
+
+// CheckLocks returns an error if files in the directory cannot be locked. A real change would then have to leave its lock file
+// behind. The lock that CheckLocks tries protects nothing, so its file can be removed.
+func (d *Dir) CheckLocks(ctx context.Context) error {
+	store, err := d.store(d.Path, d.Path)
+	if err != nil {
+		return err
+	}
+	unlock, err := store.Lock(ctx, "ckpt-trial")
+	if err == nil {
+		unlock()
+	}
+	if failure, ok := errors.AsType[*fs.PathError](err); ok && failure.Op == "lock" {
+		_ = os.Remove(failure.Path)
+		return explainError(d.Path, failure.Err)
+	}
+	return nil // the change itself reports other faults, with the name of its file
 }
 
 // CheckUnchanged returns an error if one of the files no longer has the content that its change is based on.
