@@ -15,7 +15,7 @@ import (
 
 // packages that a fragment may use without importing them.
 var packages = []string{
-	"context", "encoding/json", "errors", "fmt", "io", "log", "os", "strings", "time",
+	"context", "encoding/json", "errors", "fmt", "io", "log", "maps", "os", "strings", "time",
 	module + "/checksum", module + "/filestore", module + "/migrate",
 	module + "/checkpoint", module + "/checkpoint/kubelet",
 	"github.com/spf13/afero",
