@@ -37,6 +37,8 @@ type File struct {
 type Details struct {
 	// Excerpt is the text around a JSON syntax error.
 	Excerpt secret.Excerpt
+	// IsPlainText is set for text that is not JSON, and is no known kind of file.
+	IsPlainText bool
 	// NeedsSearch is set if the judgement may lack a cause or a repair, because the question had no Search.
 	NeedsSearch bool
 	// Fix is what ckpt fix FILE does, and Reseal what it does with --reseal. A change either has steps that lead to a good
@@ -57,6 +59,7 @@ func Of(blob []byte, q Question) File {
 	relabelForeignFile(v, blob)
 	recogniseMistake(v, q.Name, blob)
 	f.recogniseOtherPrograms(blob, q)
+	f.IsPlainText = !f.isRecognised() && isPlainText(blob)
 	if v.Content == nil && !f.isOfOtherProgram() {
 		f.findEmbedded(blob, q)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/state/statefile"
+	"github.com/kubeckpt/ckpt/internal/text/charset"
 	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
@@ -45,6 +46,12 @@ func relabelForeignFile(v *kubelet.Verdict, blob []byte) {
 	if v.Kind == kubelet.Unknown {
 		v.State, v.Damage = kubelet.StateOther, nil
 	}
+}
+
+func isPlainText(blob []byte) bool {
+	const headSize = 8 << 10
+	fileType := sniff.Guess(charset.Decode(blob[:min(len(blob), headSize)]))
+	return fileType == sniff.Text || fileType == sniff.YAML // a message such as "error: no memory" looks like YAML
 }
 
 // unpackers are the programs that unpack a compressed file. All of them take the flags -dc.

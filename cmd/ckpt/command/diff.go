@@ -89,10 +89,7 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 	if comparesNodes {
 		show.Pod = podNames(nodes...)
 	} else {
-		show.Pod, err = podNamesForFile(cmd.Context(), host.Options{Root: o.root}, b)
-		if err != nil {
-			return asUndecided(err)
-		}
+		show.Pod = podNamesForFiles(cmd.Context(), nil /* known */, o.root, args)
 	}
 	if o.output == "json" {
 		if secretsAreMasked {

@@ -1,13 +1,11 @@
 package command
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -196,7 +194,7 @@ func (o *explainOptions) explainFiles(cmd *cobra.Command, found host.SingleFiles
 	}
 	defer nodes.noteWhatWasNotChecked()
 	reader := o.newReader(cmd)
-	question, err := nodes.question(flags, reader, paths[0])
+	question, err := nodes.question(flags, reader, paths)
 	if err != nil {
 		return err
 	}
@@ -226,36 +224,6 @@ func (o *explainOptions) newPrinter(out io.Writer, show report.Options) (printer
 		return report.NewPrinter(out, report.JSON, show)
 	}
 	return &pagePrinter{w: out, show: show}, nil
-}
-
-// podNamesForFile returns a function that gives the name of a pod by its UID, or "" if the name is unknown. Most state
-// files have only UIDs, so the names must come from elsewhere: from the node, if file is in a kubelet's directory, and
-// from the files of --pods and --containers, which are where.Pods and where.Containers.
-func podNamesForFile(ctx context.Context, where host.Options, file string) (func(uid string) string, error) {
-	nodeRoot, _, inKubeletDir := strings.Cut(file, node.StateDir+"/")
-	if !inKubeletDir {
-		pods, err := host.PodNames(where)
-		return podNames(&node.Snapshot{Pods: pods}), err
-	}
-	where.Root = path.Join(where.Root, nodeRoot)
-	n, err := host.Read(ctx, where)
-	if err != nil {
-		return podNames(), err
-	}
-	return podNames(n), nil
-}
-
-// podNames returns a function that gives the name of a pod by its UID. The name comes from the first of nodes that
-// knows the pod, and is "" if none does.
-func podNames(nodes ...*node.Snapshot) func(uid string) string {
-	return func(uid string) string {
-		for _, n := range nodes {
-			if p, ok := n.Pods[uid]; ok {
-				return p.String()
-			}
-		}
-		return ""
-	}
 }
 
 // driverCheckpoints returns the checkpoints of a node's DRA drivers, matched with the kubelet's claims.

@@ -190,8 +190,8 @@ func (n *fileNodes) dirOf(name string) *assess.NamedDir {
 }
 
 // question returns the question that the flags from flagsForFiles ask about each file. The names of pods come from the
-// node of the file first, and from --pods and --containers.
-func (n *fileNodes) question(flags *fileFlags, r *input.Reader, first string) (q judgement.Question, err error) {
+// nodes of the files at paths, and from --pods and --containers.
+func (n *fileNodes) question(flags *fileFlags, r *input.Reader, paths []string) (q judgement.Question, err error) {
 	o := n.o
 	q = judgement.Question{Policies: n.settings.policies, Unchecked: n.settings.unchecked, ShowSecrets: o.showSecrets}
 	q.Options, err = flags.kubeletOptions(r)
@@ -199,12 +199,13 @@ func (n *fileNodes) question(flags *fileFlags, r *input.Reader, first string) (q
 		return q, err
 	}
 	if n.snap != nil {
-		q.PodName = podNames(n.snap)
+		q.PodName = podNamesForFiles(n.cmd.Context(), n.snap.Pods, o.root, paths[1:])
 		return q, nil
 	}
 	sources := host.Options{Root: o.root, Pipes: pipesOf(n.cmd), Containers: o.containers, Pods: o.pods, ShowSecrets: o.showSecrets}
 	sources.Cache = n.cache
-	q.PodName, err = podNamesForFile(n.cmd.Context(), sources, first)
+	listed, err := host.PodNames(sources)
+	q.PodName = podNamesForFiles(n.cmd.Context(), listed, o.root, paths)
 	if err != nil { // the names do not change the answer
 		printNote(n.cmd, "pods are shown by UID: "+err.Error())
 	}

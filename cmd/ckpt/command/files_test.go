@@ -103,7 +103,7 @@ func TestPromptIsNoDamagedFile(t *testing.T) {
 	if err := os.WriteFile(file, []byte("[root@node-1 ~]# vela up\nError: no such file\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, out, _ := run(0, nil, "explain", file); code != exitUndecided || !strings.Contains(out, "cause  the file is text, but not JSON\n  next") {
+	if code, out, _ := run(0, nil, "explain", file); code != exitUndecided || !strings.Contains(out, "nor a message that ckpt knows.\n  next") {
 		t.Errorf("exit code %d, want %d and no diagnosis of damage:\n%s", code, exitUndecided, out)
 	}
 }

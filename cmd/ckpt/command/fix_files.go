@@ -30,7 +30,7 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, where host.Options, paths []s
 		return plan, err
 	}
 	flags.releases, flags.gates = releases, onlyFileGates(o.gates) // a file is converted only if the user names a release
-	q, err := nodes.question(flags, o.newReader(cmd), paths[0])
+	q, err := nodes.question(flags, o.newReader(cmd), paths)
 	if err != nil {
 		return plan, err
 	}

@@ -38,7 +38,7 @@ func (o *verifyOptions) verifyFiles(cmd *cobra.Command, found host.SingleFiles, 
 		}
 	}
 	reader := o.newReader(cmd)
-	question, err := nodes.question(flags, reader, paths[0])
+	question, err := nodes.question(flags, reader, paths)
 	if err != nil {
 		return err
 	}

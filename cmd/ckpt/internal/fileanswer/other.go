@@ -160,13 +160,21 @@ func (b *builder) describeForeign() {
 	case b.finding(finding.KubeletConfig) != nil:
 		b.say("is a kubelet configuration, not a state file")
 		b.answer.Next = "to check this node with that configuration, run: sudo ckpt verify" + b.RootFlag + " --config " + termtext.ShellInput(b.Name)
-	case pipename.Is(b.Name) && b.Verdict.Damage != nil && b.Verdict.Damage.Reason == kubelet.DamageEmpty:
+	case pipename.Is(b.Name) && b.finding(finding.Empty) != nil:
 		b.say("is empty")
 		b.answer.Next = "check the command before the pipe; if the state file itself is empty, run on its node: sudo ckpt verify"
 	case b.Verdict.Damage != nil && path.Base(b.Name) == dradriver.UsualFileName:
 		b.say("is " + damageOfJSON(b.Verdict.Damage) + "; no state file of the kubelet has this name, but the checkpoints of DRA drivers do")
 		b.addExcerpt()
 		b.answer.Next = "if the file is a driver's, see the driver's log, and run on the node: sudo ckpt verify"
+	case b.finding(finding.Empty) != nil:
+		b.say("is empty")
+		b.answer.Next = "if it should be a state file, name its kind with --kind, such as --kind cpu"
+		b.answer.NextIsGeneral = true
+	case b.IsPlainText && b.Detailed:
+		b.say("is neither a state file nor a message that ckpt knows")
+		b.answer.Next = "if the text is from a log, give ckpt explain the whole line; to check the node, run there: sudo ckpt verify"
+		b.answer.NextIsGeneral = true
 	case b.Verdict.Damage != nil && fault != nil:
 		b.say("is not valid JSON, and its name does not show which state file it is")
 		b.addCause(fault.Message)
