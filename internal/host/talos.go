@@ -11,6 +11,9 @@ import (
 // sameMoment is a tolerance. If the times of two files are this close, their order counts as unknown.
 const sameMoment = 2 * time.Second
 
+// talosCheckTime is a generous limit for how long Talos takes from a boot or a new configuration to its check.
+const talosCheckTime = 5 * time.Minute
+
 // findAwaitedChecks returns the value of Snapshot.AwaitsTalos. Talos writes the kubelet's configuration, checks the state
 // files, and then starts the kubelet. So a later start, or a later change of a state file, shows that the check is over.
 func (r *reader) findAwaitedChecks() map[string]bool {
@@ -24,7 +27,10 @@ func (r *reader) findAwaitedChecks() map[string]bool {
 	awaits := map[string]bool{}
 	for _, d := range r.snap.Deleted {
 		used := later(started, r.files.modTime(path.Join(r.snap.Dir, d.Name)))
-		if configured.Sub(used).Abs() > sameMoment {
+		switch {
+		case time.Since(configured) > talosCheckTime:
+			awaits[d.Name] = false
+		case configured.Sub(used).Abs() > sameMoment:
 			awaits[d.Name] = used.Before(configured)
 		}
 	}

@@ -172,6 +172,10 @@ func (l *Layout) LacksExtraArgs() bool { return l.IsTalos() && len(l.Omitted) > 
 const PassExtraArgs = "look up the kubelet's extraArgs in the machine configuration, " +
 	"and add them to each ckpt command as --kubelet-flags='--NAME=VALUE' (or --kubelet-flags='' if there are none)"
 
+// RepairOnTalos says how to repair a file on Talos that the running kubelet will refuse at its next start.
+const RepairOnTalos = "keep ckpt's pod running, restart the kubelet with talosctl service kubelet restart, " +
+	"and run ckpt fix while the kubelet fails. kubectl exec needs the kubelet, so start ckpt fix --yes in a loop before the restart"
+
 // UsesKubeadm reports whether the kubelet gets arguments from one of kubeadm's files.
 func (l *Layout) UsesKubeadm() bool {
 	return slices.ContainsFunc(l.Args, func(a Arg) bool { return a.File == KubeadmFlags || path.Base(a.File) == "10-kubeadm.conf" })

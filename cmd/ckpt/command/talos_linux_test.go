@@ -1,8 +1,11 @@
 package command
 
 import (
+	"errors"
+	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -83,7 +86,7 @@ func TestWhenTalosDeletes(t *testing.T) {
 			change: func(n *fakenode.Node) { n.Config["reservedSystemCPUs"] = "0-3" }}, "", exitBad, "set reservedSystemCPUs: 0-1", fails},
 		"reserved memory in a flag": {talosNode{release: newTalos, flags: map[string]string{"--reserved-memory": "0:memory=1Gi;1:memory=1Gi"},
 			change: func(n *fakenode.Node) { delete(n.Config, "reservedMemory") }}, "", exitBad, "set reservedMemory: [{", fails},
-		"changed configuration":        {talosNode{release: oldTalos, change: policyOff}, "", exitBad, deletes, fails},
+		"changed configuration":        {talosNode{release: oldTalos, change: policyOff, newest: talosConfigFile}, "", exitBad, deletes, fails},
 		"other policy after the check": {talosNode{release: oldTalos, change: policyOff, newest: talosCPUFile}, "", exitBad, fails, deletes},
 		"damage before the check": {talosNode{release: newTalos, change: emptyCPUFile, newest: talosConfigFile}, "", exitBad,
 			deletes + " cpu_manager_state before the kubelet starts, because the file cannot be decoded", fails},
@@ -145,12 +148,59 @@ func TestFixRepairsWhatTalosKeeps(t *testing.T) {
 	}
 }
 
-func TestRunningKubeletOnTalosLeadsToAReboot(t *testing.T) {
-	root := talosNode{release: newTalos, change: emptyCPUFile}.write(t)
-	saysNot(t, "verify --root "+root, "reboot")
-	listenAsKubelet(t, root+"/var/lib/kubelet")
-	says(t, "verify --root "+root, exitBad, "drain and reboot")
-	says(t, "fix --yes --root "+root, exitUndecided, "drain and reboot", "may still need the repair")
+func TestRebootOnlyIfTalosDeletesTheFiles(t *testing.T) {
+	const reboot, restart = "drain and reboot", "run ckpt fix while the kubelet fails"
+	for name, c := range effort.FewOf(2, map[string]struct {
+		release string
+		change  func(*fakenode.Node)
+		want    string
+	}{
+		"empty file":            {newTalos, emptyCPUFile, reboot},
+		"empty file, old Talos": {oldTalos, emptyCPUFile, restart},
+		"wrong checksum":        {newTalos, func(n *fakenode.Node) { n.ReplaceText(fakenode.CPUFile, "worker", "workes") }, restart},
+		"no policy":             {oldTalos, func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = []byte("{}") }, restart},
+		"one of two files":      {newTalos, func(n *fakenode.Node) { emptyCPUFile(n); n.MemoryKiB[1] -= 4 }, restart},
+		"kubelet would start":   {newTalos, func(n *fakenode.Node) { delete(n.Files, fakenode.CPUFile) }, "drain the node and run talosctl"},
+	}) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			root := talosNode{release: c.release, change: c.change}.write(t)
+			saysNot(t, "verify --root "+root, c.want)
+			listenAsKubelet(t, root+"/var/lib/kubelet")
+			says(t, "verify --root "+root, exitBad, c.want)
+			says(t, "verify --root "+root+" "+talosCPUFile, exitBad, c.want)
+			says(t, "fix --yes --root "+root, exitUndecided, restart)
+			saysNot(t, "fix --yes --root "+root, reboot)
+		})
+	}
+}
+
+func TestCheckOfTalosDoesNotStayPending(t *testing.T) {
+	for age, code := range map[time.Duration]int{time.Minute: exitGood, time.Hour: exitBad} {
+		root := talosNode{release: newTalos, change: func(n *fakenode.Node) {
+			withoutPinning(n)
+			emptyCPUFile(n)
+			n.Others["proc/uptime"] = "7200.0 1.0"
+		}}.write(t)
+		err := filepath.WalkDir(root+"/var/lib/kubelet", func(path string, _ fs.DirEntry, _ error) error {
+			return os.Chtimes(path, time.Time{}, time.Now().Add(-3*time.Hour))
+		})
+		if err := errors.Join(err, os.Chtimes(root+talosConfigFile, time.Time{}, time.Now().Add(-age))); err != nil {
+			t.Fatal(err)
+		}
+		says(t, "verify --root "+root, code)
+		if code == exitBad {
+			says(t, "fix --yes --root "+root, exitGood, "Done: wrote cpu_manager_state")
+		}
+	}
+}
+
+func TestCorrectionWithoutAValueMakesTalosCheck(t *testing.T) {
+	root := talosNode{release: newTalos, change: func(n *fakenode.Node) {
+		emptyCPUFile(n)
+		n.Config["topologyManagerPolicy"] = "aligned"
+	}}.write(t)
+	says(t, "verify --root "+root, exitBad, "correct topologyManagerPolicy", "Talos deletes cpu_manager_state", "prod/")
 }
 
 func TestLogOnTalosPointsToExtraArgs(t *testing.T) {

@@ -220,7 +220,10 @@ func (x *search) simulate(p plan) *trial {
 // prepare returns the node as ckpt fix would find it after the given actions. Actions that cannot be simulated are
 // skipped. The result is nil if the start cannot be simulated, and is cached.
 func (x *search) prepare(actions []Action) *Scenario {
-	actions = filter(actions, Action.isSimulated)
+	actions = filter(actions, func(a Action) bool {
+		makesTalosCheck := x.node.Node.IsTalos() && a.editsSettings() && !a.Instead // even if the new value is unknown
+		return a.isSimulated() || makesTalosCheck
+	})
 	var key strings.Builder
 	for _, a := range actions {
 		fmt.Fprintln(&key, a.phase(), a.Text)

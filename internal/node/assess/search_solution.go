@@ -58,7 +58,7 @@ func (x *search) solve() solution {
 	out.addDetailsOfSteps(best)
 	out.actions = withoutRepeats(out.actions)
 	if x.node.Node.IsTalos() {
-		out.addNotesForTalos(x.node.Node)
+		out.addNotesForTalos(best)
 	}
 	out.addCostsOfActions()
 	out.addChecks(best)

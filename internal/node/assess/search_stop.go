@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"encoding/json"
 	"math"
 	"slices"
 
@@ -74,10 +75,10 @@ func (t *trial) firstRiskyStart(actions []Action) int {
 
 // addNotesForTalos says what the steps cannot prevent on Talos. After each change of the kubelet's settings, Talos compares the
 // state files with them, and restarts even a working kubelet.
-func (out *solution) addNotesForTalos(n *node.Snapshot) {
-	if n.Kubelet.Running && slices.ContainsFunc(out.actions, func(a Action) bool { return a.phase() == repairing }) {
+func (out *solution) addNotesForTalos(t *trial) {
+	if t.search.node.Node.Kubelet.Running && slices.ContainsFunc(out.actions, func(a Action) bool { return a.phase() == repairing }) {
 		out.addNote("ckpt fix does not write beside a running kubelet, and Talos cannot stop its kubelet. " +
-			"If the kubelet still runs at that step, drain and reboot the node instead, and then check it again")
+			"If the kubelet still runs at that step, " + t.prepared.repairBesideTalosKubelet())
 	}
 	for _, when := range []phase{reviving, editing} {
 		isEdit := func(a Action) bool {
@@ -92,6 +93,24 @@ func (out *solution) addNotesForTalos(n *node.Snapshot) {
 		out.addNote("Talos cannot stop its kubelet, so the kubelet may start before all steps are done, and running pods may be affected. " +
 			"If the kubelet has started, check the node again before you go on")
 	}
+}
+
+// repairBesideTalosKubelet says how to get good state files on Talos while the kubelet runs. A reboot must not leave a file that stops
+// the kubelet, because nothing could then start ckpt's pod.
+func (ch checker) repairBesideTalosKubelet() string {
+	n := ch.Node
+	survivesReboot := func(p problem.Problem) bool {
+		// Talos decodes only a few fields, so it may overlook damage that leaves the JSON valid.
+		mayBeOverlooked := n.IsBroken(p.File) && json.Valid(n.Files[p.File])
+		return p.Stops && (mayBeOverlooked || talosDeletionReason(n, &n.Input, deletionOf(n, p.File)) == "")
+	}
+	switch {
+	case !ch.stops():
+		return "drain the node and run talosctl service kubelet restart instead. Then check the node again, and uncordon it"
+	case slices.ContainsFunc(ch.problems(), survivesReboot):
+		return node.RepairOnTalos
+	}
+	return "drain and reboot the node instead, and then check it again"
 }
 
 // mayRestartByItself reports whether the node's own kubelet may be failing, in a unit that starts it again and again.
