@@ -65,6 +65,7 @@ func fitRows(f assess.Fit) (rows output.Rows) {
 	for _, c := range f.Containers {
 		rows.Add("gets", describePlacement(c, withName))
 	}
+	rows.Add("warning", f.Warning)
 	rows.Add("next", f.Steps.Next)
 	rows.Add("then", f.Steps.Then)
 	rows.Add("note", f.Steps.Note)

@@ -109,6 +109,7 @@ func (f *Fix) describeSteps(p *page.Page, rows *output.Rows, node *assess.Fix, o
 	f.addImpact(rows, node)
 	if node != nil {
 		rows.Add("note", assess.NotesOnResealed(node.Before.Snapshot, node.Plan.Changes)...)
+		rows.Add("note", node.Pitfalls()...)
 	}
 	f.writeUndoProblems(p)
 	if f.Start {

@@ -6,6 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
@@ -24,6 +25,8 @@ type Fit struct {
 	OnEmptyNode admission.Fit `json:"-"`
 	// WhyShared says why a pod that requests whole CPUs would get no exclusive CPUs under the static policy, or is "".
 	WhyShared string `json:"-"`
+	// Warning says that the pod would get a reserved CPU, or is "".
+	Warning string `json:"warning,omitempty"`
 	// Steps say how to get a definite answer. They are set only if the verdict is unknown.
 	Steps FitSteps `json:"-"`
 	admission.Fit
@@ -95,6 +98,13 @@ func offerPod(s *Scenario, pod *admission.Pod, advise fitAdviser) Fit {
 	q := s.startInput()
 	k := admission.New(&q, &s.Start)
 	fit := Fit{Fit: k.Fit(pod)}
+	var assigned []int
+	for _, c := range fit.Containers {
+		assigned = append(assigned, cpulist.Of(c.CPUs)...)
+	}
+	if reserved := s.splitCores(cpulist.New(assigned)).Intersect(cpulist.Of(s.Start.ReservedCPUs)); len(reserved) > 0 {
+		fit.Warning = "the pod would get the reserved " + cpusPhrase(reserved) + ", so the kubelet's next start would fail. " + reserveWholeCores
+	}
 	switch fit.Verdict {
 	case admission.Rejected:
 		fit.OnEmptyNode = k.FitOnEmptyNode(pod)

@@ -36,8 +36,12 @@ func (co corrector) fittingNUMALimit() candidate {
 	if limit <= admission.MaxNUMANodes {
 		return raise
 	}
+	turnOff := "topologyManagerPolicy to none"
+	if co.settings().StaticMemory() {
+		turnOff += " and memoryManagerPolicy to None"
+	}
 	return raise.noting("with " + strconv.Itoa(limit) + " NUMA nodes, the kubelet may hang when it admits a pod, " +
-		"because it tries every combination of them. If pods need no NUMA alignment, set topologyManagerPolicy to none instead")
+		"because it tries every combination of them. If pods need no NUMA alignment, set " + turnOff + " instead")
 }
 
 // correctionsForValue returns the corrections for p.Was, a value of p.Field that the kubelet refuses. The preferred one

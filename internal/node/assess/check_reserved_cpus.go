@@ -35,7 +35,7 @@ func earlierPickOf(p problem.Problem) string { return p.Better }
 // cgroup rules out that field, the edits reserve fewer CPUs instead. There are no edits if the user has set the
 // reservation with --set.
 func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
-	if ch.asksAbout("reservedSystemCPUs", "kubeReserved.cpu", "systemReserved.cpu") {
+	if ch.asksAbout(cpuReservationFields...) {
 		return ch.standardCandidates(p)
 	}
 	reserved := cpulist.Set(p.Is)

@@ -95,6 +95,9 @@ func (ch checker) checks() []checkRow {
 // checkOf returns the first check that a problem belongs to. If there is none, the problem is taken for a contradiction
 // within a state file.
 func (ch checker) checkOf(p problem.Problem) check {
+	if ch.podsOnSplitCores(p) != nil {
+		return splitCoreCheck{baseCheck{ch}}
+	}
 	for _, row := range ch.checks() {
 		if isOneOf(p, row.findings...) && (row.causes == nil || slices.Contains(row.causes, p.Cause)) {
 			return row.check

@@ -64,6 +64,23 @@ func (s Selector) SelectReserved(count int) (cpulist.List, error) {
 	return s.selectFrom(s.topology.places, count)
 }
 
+// CoresMistakenForFree returns all CPUs of the partly reserved cores that the kubelet can give to a container. It looks only at
+// cores that lie within the given CPUs.
+func (s Selector) CoresMistakenForFree(reserved, within cpulist.List) cpulist.List {
+	if s.options.exact || s.options.acrossCores {
+		return nil
+	}
+	var cpus []int
+	for _, threads := range s.topology.members[byCore]() {
+		core := cpulist.List(threads)
+		unreserved := len(core.Minus(reserved))
+		if unreserved < len(core) && unreserved >= max(s.topology.cpusPerCore(), 1) && len(core.Minus(within)) == 0 {
+			cpus = append(cpus, core...)
+		}
+	}
+	return cpulist.New(cpus)
+}
+
 // selectFrom chooses count of the free CPUs: spread over NUMA nodes with distribute-cpus-across-numa, otherwise
 // packed.
 func (s Selector) selectFrom(free []cpuPlace, count int) (cpulist.List, error) {

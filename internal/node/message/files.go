@@ -166,7 +166,8 @@ var changedConfig = Topic{Title: "The configuration has changed", Effect: Stops,
 	Short: []Text{"not all reserved cpus"},
 	Says:  "reserved {outside} not in the shared pool",
 	Cause: "possibly the reservation now includes exclusive CPUs of a pod, or strict-cpu-reservation was turned off; " +
-		"the kubelet may also reserve other CPUs than before if a CPU is offline, or after an upgrade to 1.38",
+		"the kubelet may also reserve other CPUs than before if a CPU is offline, or after an upgrade to 1.38. " +
+		"On a hybrid processor, a kubelet before 1.38 can itself give a partly reserved core to a pod; reserve whole cores there",
 	Codes: codes(finding.ReservedCPUs), Derive: deriveUnsharedReserved,
 }, {
 	ID:    "reserved-cpus-still-shared",

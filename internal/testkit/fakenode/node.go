@@ -34,6 +34,7 @@ type Node struct {
 	Hugepages []int // of 2 MiB and 1 GiB, of each NUMA node
 	NoSys     bool
 	SMT       bool // two CPUs are a core
+	SMTBelow  int  // like SMT, but only for the CPUs below this one, as on a hybrid processor
 
 	Others map[string]string // files elsewhere on the node; a directory ends with a slash
 

@@ -50,7 +50,7 @@ func (n *Node) Write(dir string) {
 					online = append(online, fmt.Sprint(cpu))
 					links[node+name] = "../../cpu/" + name
 					core := cpu
-					if n.SMT {
+					if n.SMT || cpu < n.SMTBelow {
 						core /= 2
 					}
 					files[cpuDir+name+"/topology/core_id"] = fmt.Sprint(core)

@@ -20,3 +20,14 @@ machine-too-many-numa-nodes:
 machine-real:
 - machine: {numa: 0}
   files: {cpu_manager_state: null, memory_manager_state: null}
+
+# As on a hybrid processor, only some cores have two threads: 0,8 and 4,12. Before 1.38,
+# the new pod gets the reserved CPU 0. The third step follows ckpt's advice.
+machine-partly-reserved-core:
+- machine: {threads: 2, offline: [9, 10, 11, 13, 14, 15]}
+  ckpt: fix
+  pods: {late: {containers: [{name: c, image: 'i:1', resources: {limits: {cpu: 2, memory: 256Mi}}}]}}
+- {}
+- config: {reservedSystemCPUs: '4,12'}
+  pods: {later: {containers: [{name: c, image: 'i:1', resources: {limits: {cpu: 2, memory: 256Mi}}}]}}
+- {}

@@ -1,0 +1,93 @@
+package assess
+
+import (
+	"slices"
+	"strconv"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// splitCoreCheck is for reserved CPUs that the kubelet itself has given to a pod. A split core is a core that is only partly
+// reserved, and that the kubelet mistakes for a free one.
+type splitCoreCheck struct{ baseCheck }
+
+var cpuReservationFields = []string{"reservedSystemCPUs", "kubeReserved.cpu", "systemReserved.cpu"}
+
+// splitCores returns all CPUs of the split cores that lie within the given CPUs.
+func (s *Scenario) splitCores(within cpulist.List) cpulist.List {
+	acrossCores, _ := strconv.ParseBool(s.settings().CPUManagerPolicyOptions[cpualloc.OptionAcrossCores])
+	selector := cpualloc.NewTopology(&s.Node.Machine).Selector(s.Start.Release, map[string]bool{cpualloc.OptionAcrossCores: acrossCores})
+	return selector.CoresMistakenForFree(cpulist.Of(s.Start.ReservedCPUs), within)
+}
+
+func isAboutReservedCPUs(p problem.Problem) bool {
+	return isOneOf(p, finding.ReservedCPUs) || p.Cause == problem.CPUsReserved
+}
+
+// podsOnSplitCores returns the pods that have whole split cores, if that explains all of the problem p. Otherwise it returns nil.
+func (ch checker) podsOnSplitCores(p problem.Problem) (pods []startup.Holder) {
+	if !isAboutReservedCPUs(p) || len(p.CPUs) == 0 || ch.asksAbout(cpuReservationFields...) {
+		return nil
+	}
+	// If CPUs are offline or gone, the cores may have been alike when the kubelet wrote the file.
+	if st := ch.Node.CPUState(); st == nil || len(cpulist.Of(st.DefaultCPUSet).Minus(ch.Node.Machine.Online())) > 0 {
+		return nil
+	}
+	unexplained := cpulist.New(p.CPUs)
+	holders, _ := ch.Node.Holders(startup.CPUManagerState)
+	for _, h := range holders {
+		if taken := ch.splitCores(cpulist.Of(h.CPUs)); len(taken) > 0 {
+			pods, unexplained = append(pods, h), unexplained.Minus(taken)
+		}
+	}
+	if len(unexplained) > 0 {
+		return nil
+	}
+	return pods
+}
+
+func (ch splitCoreCheck) describe(p problem.Problem) Problem {
+	return Problem{
+		headline: podsHave(ch.Node, ch.podsOnSplitCores(p), "the reserved "+cpusPhrase(p.CPUs)),
+		cause: "the kubelet likely assigned a partly reserved core, " +
+			"as releases before 1.38 do if some cores have fewer threads than others",
+		machineIsUnchanged: true,
+	}
+}
+
+// candidates prefers a reservation of whole cores. After ckpt fix alone, the kubelet would assign the same CPUs again.
+func (ch splitCoreCheck) candidates(p problem.Problem) (all []candidate) {
+	p.Pods = ch.podsOnSplitCores(p)
+	if ch.hasReservedCgroup() { // reservedSystemCPUs is not allowed
+		return ch.standardCandidates(p, ch.edit.smallerReservations(len(p.CPUs))...)
+	}
+	reserve := func(cpus cpuset.CPUSet) Action {
+		edit := ch.edit.set("reservedSystemCPUs", strconv.Quote(cpus.String()))
+		edit.Text = "reserve whole cores: " + edit.Text
+		return edit
+	}
+	reserved, free := cpulist.Set(ch.Start.ReservedCPUs), unassignedCPUs(ch.Node)
+	completed := reserve(reserved.Union(cpuset.New(ch.splitCores(ch.Node.Machine.Online())...)))
+	for _, c := range ch.standardCandidates(p) {
+		c.actions = append(slices.Clip(c.actions), completed)
+		all = append(all, c)
+	}
+	// The first free cores may have more CPUs than the pods can spare. A hybrid processor's last cores have one thread each.
+	last := cpuset.New(free.List()[max(free.Size()-reserved.Size(), 0):]...)
+	var moves []candidate
+	for _, within := range []cpuset.CPUSet{free, last} {
+		if cores := wholeCores(ch.Node, within, reserved.Size()); !cores.IsEmpty() {
+			moves = append(moves, changing(reserve(cores)))
+		}
+	}
+	if !ch.fixesWithoutLoss(p) {
+		return slices.Concat(moves, all, ch.standardCandidates(p))
+	}
+	return append(all, ch.standardCandidates(p, moves...)...)
+}
