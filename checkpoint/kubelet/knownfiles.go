@@ -11,8 +11,8 @@ import (
 // knownFiles lists the kinds that a damaged file may be. It implements [diagnosis.Core].
 type knownFiles []kind
 
-// likelyKindsFirst returns all kinds, and starts with those of which blob has a distinctive name. The order matters, because the
-// checksum of embedded JSON can also match if the file is read as another kind.
+// likelyKindsFirst returns all kinds, and starts with those whose distinctive field names occur in blob. The order matters, because
+// the checksum of embedded JSON can also match if the file is read as another kind.
 func likelyKindsFirst(blob []byte) knownFiles {
 	isInBlob := func(mark []string) bool { return len(mark) == 1 && bytes.Contains(blob, []byte(`"`+mark[0])) }
 	var likely, others knownFiles

@@ -23,6 +23,10 @@ func namesFor(golden string) []string {
 func TestRestorationHasTheKubeletsSpelling(t *testing.T) {
 	for _, tt := range []struct{ golden, intact, damaged string }{
 		{"memory/1.29/static-cross-numa.json", `"1":{`, `""1":{`},
+		{"memory/1.29/static-1numa-unused.json", `"reserved":0`, `reserved":0`},
+		{"memory/1.29/static-1numa-unused.json", `"reserved":0`, "\"\neserved\":0"},
+		{"memory/1.37/static-1numa-1pod.json", `"cells":`, `"cells"`},
+		{"allocated/1.38/1pod.json", `"version"`, "\"vers\ron\""},
 		{"memory/1.29/created-at-start-None.json", `"machineState"`, `machineState"`},
 		{"memory/1.37/created-at-start-None.json", `"data":`, `"data"`},
 		{"cpu/1.29/created-at-start-none.json", `"defaultCpuSet"`, `"default"puSet"`},
@@ -37,11 +41,7 @@ func TestRestorationHasTheKubeletsSpelling(t *testing.T) {
 		{"device/1.29/1entry.json", `"CiEK`, `"Ci\EK`},
 	} {
 		recorded := written(t, tt.golden)
-		originals := [][]byte{recorded}
-		if !strings.Contains(tt.golden, "1.37") { // the copy for older kubelets may be rebuilt from the other copy
-			originals = append(originals, replacing("{", `{"vendor":0,`)(recorded))
-		}
-		for _, original := range originals {
+		for _, original := range [][]byte{recorded, replacing("{", `{"vendor":0,`)(recorded)} {
 			for _, name := range namesFor(tt.golden) {
 				c := fixOf(t, name, replacing(tt.intact, tt.damaged)(original), nil)
 				if c == nil {
@@ -61,6 +61,9 @@ func TestUnknownFieldIsNotGuessed(t *testing.T) {
 			t.Errorf("%s is restored as %s", start, c.New)
 		}
 	}
+	if c := fixOf(t, "copy", slices.Concat(recorded[:len(recorded)-1], []byte(`,"vendor:"a"}`)), nil); c != nil {
+		t.Errorf("a damaged last field is restored as %s", c.New)
+	}
 	for _, start := range []string{`{,"vendor":"a",`, `{"vendor""a",`, `{"vendor"::"a",`, `{"vendor":"a"`} {
 		want := replacing("{", `{"vendor":"a",`)(recorded)
 		if c := fixOf(t, "copy", replacing("{", start)(recorded), nil); c == nil || !bytes.Equal(c.New, want) {
@@ -72,7 +75,7 @@ func TestUnknownFieldIsNotGuessed(t *testing.T) {
 // There are two true ambiguities. White space that has replaced a byte may always have been there, beside a byte that was deleted.
 // And ["] can come from [] or from [""], which have the same checksum; none of these files has the second list.
 func TestRestorationIsTheOriginal(t *testing.T) {
-	const punctuation = `{}[],:"\`
+	const punctuation = `{}[],:"\` + " \n"
 	all, restored := 0, 0
 	for _, golden := range []string{
 		"cpu/1.29/created-at-start-none.json", "cpu/1.29/static-3pods.json", "cpu/1.36/static-pod-level+PLRM.json",

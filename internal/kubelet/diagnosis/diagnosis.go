@@ -150,6 +150,8 @@ type explainer struct {
 	found []Explanation
 	trees map[reflect.Type]*jsontree.Tree // the file, parsed as each of these types
 
+	isDamageIgnored bool // the damage is in a field that kubelets ignore, so no checksum can confirm an original
+
 	options Options
 }
 
@@ -312,7 +314,8 @@ func (e *explainer) confidence() Confidence {
 }
 
 // propose tests whether original is the undamaged file. If the checksum that the newest kubelet checks matches, propose
-// records an explanation and returns true. It prefers the kubelet's spelling of the name or value that original has mended.
+// records an explanation and returns true. If original differs from the damaged file in one name or value, the kubelet's
+// spelling of that text is preferred.
 //
 // description says what happened. If it is empty, the text is derived from the differences between the two files.
 // evidence is an optional sentence that tells the user why the explanation is credible.
@@ -325,21 +328,21 @@ func (e *explainer) propose(original []byte, description, evidence string) bool 
 	if !decidingSumMatches {
 		return false
 	}
-	var x Explanation
-	if description != "" { // only the encoding differs, so the values are not compared
-		firstChange, _, _ := differingRange(original, e.blob)
-		x = Explanation{Kind: KindEncoding, Offset: int64(firstChange), Text: description}
-	} else {
+	firstChange, _, _ := differingRange(original, e.blob)
+	x := Explanation{Kind: KindEncoding, Offset: int64(firstChange), Text: description}
+	if description == "" || e.hasOneExtraLineBreak(original) {
 		tree, v := e.parseOriginal(original)
-		if mended := mendedToken(tree, e.blob); mended != nil {
-			if e.proposeOriginal(e.withKubeletsSpelling(original, mended, v), evidence) {
-				return true
-			}
-			if mended.isIgnored() {
-				return false
-			}
+		mended := mendedToken(tree, e.blob)
+		switch {
+		case mended != nil && e.proposeOriginal(e.withKubeletsSpelling(original, mended, v), noEvidence):
+			return true
+		case description != "":
+		case mended != nil && mended.isIgnored():
+			e.isDamageIgnored = true
+			return false
+		default:
+			x = e.explainDifferences(tree, v)
 		}
-		x = e.explainDifferences(tree, v)
 	}
 	if allSumsMatch {
 		x.Was = original

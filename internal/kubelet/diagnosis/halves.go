@@ -132,8 +132,22 @@ func (e *explainer) explainByOtherHalf(versions []Version) {
 	for _, v := range versions {
 		h, ok := halvesOf(e.blob, v)
 		if ok && (e.proposeDataFromLegacy(h) || e.proposeLegacyFromData(h)) {
+			e.preferMendedByte(versions)
 			return
 		}
+	}
+}
+
+// preferMendedByte replaces the rebuilt file in e.found, if mending one byte is enough. Rebuilding loses unknown fields and indentation.
+func (e *explainer) preferMendedByte(versions []Version) {
+	rebuilt := e.found
+	if losesText := len(rebuilt[0].Was) < len(e.blob)-1; !losesText {
+		return
+	}
+	e.found = nil
+	e.explainSyntaxError(versions)
+	if len(e.found) == 0 || e.found[0].BothHalves || e.found[0].Confidence != Certain {
+		e.found = rebuilt
 	}
 }
 

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"bytes"
 	"reflect"
 	"slices"
 	"strconv"
@@ -23,6 +24,18 @@ func (e *explainer) parseOriginal(blob []byte) (*jsontree.Tree, Version) {
 	return jsontree.Parse(blob, v.Type), v
 }
 
+const whiteSpace = " \t\r\n"
+
+func withoutFinalSpace(text []byte) []byte { return bytes.TrimRight(text, whiteSpace) }
+
+// hasOneExtraLineBreak reports whether the damaged file is original with one line break inserted. That looks like a wrapped line, but
+// the line break may have replaced a character.
+func (e *explainer) hasOneExtraLineBreak(original []byte) bool {
+	from, endOfOriginal, endOfFile := differingRange(withoutFinalSpace(original), withoutFinalSpace(e.blob))
+	inserted := string(e.blob[from:endOfFile])
+	return from == endOfOriginal && (inserted == "\n" || inserted == "\r") && !isTooLarge(original)
+}
+
 // token is a name, or a value without parts. Its text is at [from:to], including any quotation marks.
 type token struct {
 	*node
@@ -32,9 +45,9 @@ type token struct {
 
 // mendedToken returns the token of original that contains its whole difference from damaged, or nil if there is none.
 func mendedToken(original *jsontree.Tree, damaged []byte) *token {
-	from, to, _ := differingRange(original.Text, damaged)
-	if from == to && from > 0 && damaged[from] == damaged[from-1] { // either of two equal bytes may be the one that was removed
-		from--
+	from, to, _ := differingRange(withoutFinalSpace(original.Text), withoutFinalSpace(damaged))
+	if from == to && 0 < from && from < len(damaged) && damaged[from] == damaged[from-1] {
+		from-- // either of two equal bytes may be the one that was removed
 	}
 	for _, n := range original.Nodes {
 		for _, t := range []token{{n, true, n.Start, n.NameEnd}, {n, false, n.From, n.To}} {
@@ -90,7 +103,7 @@ func (e *explainer) withKubeletsSpelling(original []byte, t *token, v Version) [
 		return nil
 	}
 	damagedBytes := func(candidate []byte) int {
-		from, endOfCandidate, endOfFile := differingRange(candidate, e.blob)
+		from, endOfCandidate, endOfFile := differingRange(withoutFinalSpace(candidate), withoutFinalSpace(e.blob))
 		return max(endOfCandidate, endOfFile) - from
 	}
 	corrected := replaced(original, t.from, t.to, spelling)

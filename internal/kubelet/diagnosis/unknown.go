@@ -134,7 +134,9 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 	}
 	x.describeBreak(e.blob, fault, tree.End, complete)
 	x.cutShort = x.Confidence != Certain && e.isCutShort()
-	x.Was = e.validPrefix(tree)
+	if !e.isDamageIgnored {
+		x.Was = e.validPrefix(tree)
+	}
 	if x.Was != nil {
 		const evidence = "the first %d bytes and a closing bracket form a complete file with a matching checksum"
 		x.Evidence = append(x.Evidence, fmt.Sprintf(evidence, len(x.Was)-len("}")))

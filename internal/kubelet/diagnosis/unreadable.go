@@ -176,10 +176,9 @@ func (e *explainer) explainSyntaxError([]Version) {
 // mendOnlySpace tests whether the only white space within the file has replaced another character. Inserting that character would
 // match the checksum too, but a kubelet writes no white space between values.
 func (e *explainer) mendOnlySpace() bool {
-	const space = " \t\r\n"
-	text := bytes.TrimRight(e.blob, space)
-	at := bytes.IndexAny(text, space)
-	return at >= 0 && at == bytes.LastIndexAny(text, space) && e.mendByte(at)
+	text := withoutFinalSpace(e.blob)
+	at := bytes.IndexAny(text, whiteSpace)
+	return at >= 0 && at == bytes.LastIndexAny(text, whiteSpace) && e.mendByte(at)
 }
 
 // mendClosingBrace tests whether a closing brace was removed from the inside of the file. It records the first explanation that
