@@ -49,7 +49,7 @@ import (
 //
 // After you set a form, Sealed still reads the files that it wrote while it guessed. So reading an old file does not show whether you
 // chose the right form. Test a rollback instead: write a value with an empty map, and let the old release read that file. If a type has
-// more than six such fields, set all of their forms in the same release.
+// more than six omitempty maps and slices, set all forms in one release. Otherwise the files of the releases between can be rejected.
 //
 // In all other respects, the checksum covers the value as encoding/json decodes it. So an omitted field within an element of a map,
 // slice or array counts as nil unless sum initializes it. Sealed does not warn of such a field.

@@ -75,3 +75,20 @@ func randomFormSetters(r *rand.Rand) []func(*nodeV2) {
 	r.Shuffle(len(setters), func(i, j int) { setters[i], setters[j] = setters[j], setters[i] })
 	return setters
 }
+
+func TestGuessedFileMustStillBeVerified(t *testing.T) {
+	doc, err := sealedV1.EncodeAs("v1", V1{})
+	must(t, err)
+	makesMap := sealedV1.Sealed(names, func(c *V1) *checksum.Checksum { c.makeMaps(); return &c.Checksum })
+	for _, accepts := range []struct{ nilMap, emptyMap bool }{{true, false}, {false, true}, {false, false}} {
+		_, err := makesMap.Verified(func(c *V1) error {
+			if (c.Devices == nil && accepts.nilMap) || (c.Devices != nil && accepts.emptyMap) {
+				return nil
+			}
+			return errors.New("refused")
+		}).Decode(doc)
+		if (err == nil) != (accepts.nilMap || accepts.emptyMap) {
+			t.Errorf("verify accepts %+v, and Decode returns %v", accepts, err)
+		}
+	}
+}

@@ -43,8 +43,8 @@ func (d *Dir) CheckAccess(files []File) error {
 	return nil
 }
 
-// CheckLocks returns an error if files in the directory cannot be locked. A real change would then have to leave its lock file
-// behind. The lock that CheckLocks tries protects nothing, so its file can be removed.
+// CheckLocks returns an error if files in the directory cannot be locked. Without this check, a failed change would leave its lock
+// file behind. The lock that CheckLocks tries protects nothing, so its file can be removed.
 func (d *Dir) CheckLocks(ctx context.Context) error {
 	store, err := d.store(d.Path, d.Path)
 	if err != nil {

@@ -54,7 +54,7 @@ func (v Version[T]) warnOfGuesses(written []byte) {
 		"Set each field in the function sum that you pass to Sealed. "+
 		"If the file's reader initializes the field before it decodes, as the kubelet does, write: if len(%[4]s) == 0 { %[4]s = %[5]s{} }. "+
 		"If the reader leaves the field nil, use nil in place of the empty value. "+
-		"If the field is behind a pointer, check that pointer first.",
+		"If the field is behind a pointer, skip the field while that pointer is nil.",
 		v.Name(), typ, strings.Join(paths, ", "), example, exampleType))
 }
 
@@ -128,7 +128,15 @@ func (v Version[T]) unmarshalWithForms(data []byte, guess *T, isChosen func(path
 		roundtrip.CopyForms(value, guess, isChosen)
 		return names.Verify(doc, sum)
 	})
-	if err != nil || (v.verify != nil && (*v.verify)(value) != nil) {
+	if err != nil {
+		return nil
+	}
+	v.seal.sum(value)
+	if v.verify == nil || (*v.verify)(value) == nil {
+		return value
+	}
+	roundtrip.CopyForms(value, guess, isChosen) // verify may have a checksum of its own, which covers the guessed forms
+	if (*v.verify)(value) != nil {
 		return nil
 	}
 	v.seal.sum(value)

@@ -3,7 +3,7 @@ package roundtrip
 import "reflect"
 
 // CopyForms finds the maps and slices that are nil in one of two values, and empty in the other. It asks shouldCopy about each, and
-// then gives target the form that source has. A path has the names of the Go fields, so all elements of a map or slice share theirs.
+// then gives target the form that source has. A path names only Go fields, so all elements of a map or slice have the same path.
 func CopyForms[T any](target, source *T, shouldCopy func(path string) bool) {
 	isEnclosing := map[uintptr]bool{} // a type with its own JSON methods may contain itself
 	var walk func(to, from reflect.Value, path string)
