@@ -50,8 +50,9 @@ func relabelForeignFile(v *kubelet.Verdict, blob []byte) {
 
 func isPlainText(blob []byte) bool {
 	const headSize = 8 << 10
-	fileType := sniff.Guess(charset.Decode(blob[:min(len(blob), headSize)]))
-	return fileType == sniff.Text || fileType == sniff.YAML // a message such as "error: no memory" looks like YAML
+	head := charset.Decode(blob[:min(len(blob), headSize)])
+	fileType, isOneLine := sniff.Guess(head), !bytes.Contains(bytes.TrimSpace(head), []byte("\n"))
+	return fileType == sniff.Text || (fileType == sniff.YAML && isOneLine) // a message such as "error: no memory" looks like YAML
 }
 
 // unpackers are the programs that unpack a compressed file. All of them take the flags -dc.

@@ -13,7 +13,7 @@ func TestExplainOfUnknownText(t *testing.T) {
 		setContent(t, "k.log", text)
 		says(t, "explain k.log", exitUndecided, "k.log is empty.")
 	}
-	for _, text := range []string{`{"a":1}`, `{"a"`, "\x01\x02", "kind: KubeletConfiguration\n"} {
+	for _, text := range []string{`{"a":1}`, `{"a"`, "\x01\x02", "kind: KubeletConfiguration\n", "apiVersion: v1\nkind: Pod\n"} {
 		setContent(t, "other", text)
 		saysNot(t, "explain other", "the whole line")
 	}
