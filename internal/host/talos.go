@@ -26,9 +26,11 @@ func (r *reader) findAwaitedChecks() map[string]bool {
 	started := lastStart(r.files)
 	awaits := map[string]bool{}
 	for _, d := range r.snap.Deleted {
-		used := later(started, r.files.modTime(path.Join(r.snap.Dir, d.Name)))
+		written := r.files.modTime(path.Join(r.snap.Dir, d.Name))
+		used := later(started, written)
+		mayBeCopies := configured.Sub(written).Abs() <= sameMoment // their age would then say nothing about Talos
 		switch {
-		case time.Since(configured) > talosCheckTime:
+		case time.Since(configured) > talosCheckTime && !mayBeCopies:
 			awaits[d.Name] = false
 		case configured.Sub(used).Abs() > sameMoment:
 			awaits[d.Name] = used.Before(configured)

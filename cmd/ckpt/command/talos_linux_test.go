@@ -86,7 +86,7 @@ func TestWhenTalosDeletes(t *testing.T) {
 			change: func(n *fakenode.Node) { n.Config["reservedSystemCPUs"] = "0-3" }}, "", exitBad, "set reservedSystemCPUs: 0-1", fails},
 		"reserved memory in a flag": {talosNode{release: newTalos, flags: map[string]string{"--reserved-memory": "0:memory=1Gi;1:memory=1Gi"},
 			change: func(n *fakenode.Node) { delete(n.Config, "reservedMemory") }}, "", exitBad, "set reservedMemory: [{", fails},
-		"changed configuration":        {talosNode{release: oldTalos, change: policyOff, newest: talosConfigFile}, "", exitBad, deletes, fails},
+		"changed configuration":        {talosNode{release: oldTalos, change: policyOff}, "", exitBad, deletes, fails},
 		"other policy after the check": {talosNode{release: oldTalos, change: policyOff, newest: talosCPUFile}, "", exitBad, fails, deletes},
 		"damage before the check": {talosNode{release: newTalos, change: emptyCPUFile, newest: talosConfigFile}, "", exitBad,
 			deletes + " cpu_manager_state before the kubelet starts, because the file cannot be decoded", fails},
@@ -149,7 +149,7 @@ func TestFixRepairsWhatTalosKeeps(t *testing.T) {
 }
 
 func TestRebootOnlyIfTalosDeletesTheFiles(t *testing.T) {
-	const reboot, restart = "drain and reboot", "run ckpt fix while the kubelet fails"
+	const reboot, restart = "drain and reboot", "let a loop in it repeat ckpt fix"
 	for name, c := range effort.FewOf(2, map[string]struct {
 		release string
 		change  func(*fakenode.Node)
@@ -171,7 +171,25 @@ func TestRebootOnlyIfTalosDeletesTheFiles(t *testing.T) {
 			says(t, "verify --root "+root+" "+talosCPUFile, exitBad, c.want)
 			says(t, "fix --yes --root "+root, exitUndecided, restart)
 			saysNot(t, "fix --yes --root "+root, reboot)
+			saysNot(t, "verify --only cpu --root "+root, reboot)
 		})
+	}
+}
+
+// The manual tells the operator to repeat this command until it succeeds.
+func TestLoopOnTalosEndsWithTheRepair(t *testing.T) {
+	const fix = "fix --yes --kubelet 1.37 --kubelet-flags= --root "
+	corrupt := func(n *fakenode.Node) { n.ReplaceText(fakenode.CPUFile, "worker", "workes") }
+	for _, release := range effort.Few(1, []string{oldTalos, newTalos}) {
+		running := talosNode{release: release, change: corrupt}.write(t)
+		listenAsKubelet(t, running+"/var/lib/kubelet")
+		says(t, fix+running, exitUndecided)
+		if _, said := runWithInput("", strings.Fields(fix+running+" --dry-run")...); !strings.Contains(said, "change ") {
+			t.Errorf("the dry run shows no plan:\n%s", said)
+		}
+		for _, isGone := range []bool{false, true} {
+			says(t, fix+talosNode{release: release, change: corrupt, isGone: isGone}.write(t), exitGood, "Done: wrote cpu_manager_state")
+		}
 	}
 }
 

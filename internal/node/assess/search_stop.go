@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -101,10 +102,12 @@ func (ch checker) repairBesideTalosKubelet() string {
 	n := ch.Node
 	survivesReboot := func(p problem.Problem) bool {
 		// Talos decodes only a few fields, so it may overlook damage that leaves the JSON valid.
-		mayBeOverlooked := n.IsBroken(p.File) && json.Valid(n.Files[p.File])
+		mayBeOverlooked := json.Valid(n.Files[p.File]) && n.Verdict(p.File).State != kubelet.StateOK
 		return p.Stops && (mayBeOverlooked || talosDeletionReason(n, &n.Input, deletionOf(n, p.File)) == "")
 	}
 	switch {
+	case n.Only != "":
+		return "run ckpt verify without --only, because the safe steps depend on all files"
 	case !ch.stops():
 		return "drain the node and run talosctl service kubelet restart instead. Then check the node again, and uncordon it"
 	case slices.ContainsFunc(ch.problems(), survivesReboot):
