@@ -21,10 +21,10 @@ func hybridNode(t *testing.T, reserved string) *podNode {
 func TestPodOnAPartlyReservedCore(t *testing.T) {
 	n := hybridNode(t, "3")
 	for _, command := range []string{"verify", "fix --yes"} {
-		says(t, command+n.flags(), exitBad, "prod/db has the reserved CPU 3", splitCoreCause, `set reservedSystemCPUs: "0-1"`)
+		says(t, command+n.flags(), exitBad, "prod/db has the reserved CPU 3", splitCoreCause, `set reservedSystemCPUs: "4"`)
 		saysNot(t, command+n.flags(), "undo")
 	}
-	says(t, "verify"+hybridNode(t, "0-1").flags(), exitGood)
+	says(t, "verify"+hybridNode(t, "4").flags(), exitGood)
 
 	n.Config["cpuManagerPolicyOptions"] = map[string]string{"strict-cpu-reservation": "true"}
 	says(t, "verify"+n.flags(), exitBad, "will not start: prod/db has the reserved CPU 3", "reserve whole cores", "ckpt fix")
@@ -32,13 +32,20 @@ func TestPodOnAPartlyReservedCore(t *testing.T) {
 	n = hybridNode(t, "3")
 	n.MemoryKiB[1] -= 4
 	says(t, "verify"+n.flags(), exitBad, splitCoreCause, "4 KiB less", "reserve whole cores", "ckpt fix")
+
+	n = hybridNode(t, "3")
+	n.Config["topologyManagerPolicy"] = "aligned"
+	says(t, "verify"+n.flags(), exitBad, splitCoreCause, "correct topologyManagerPolicy", "reserve whole cores")
 }
 
 func TestRepairOfAPartlyReservedCoreAfterABoot(t *testing.T) {
 	n := hybridNode(t, "3")
-	maps.DeleteFunc(n.Others, func(name, _ string) bool { return strings.HasPrefix(name, "run/") || strings.Contains(name, "kubepods") })
+	maps.DeleteFunc(n.Others, func(name, _ string) bool {
+		return strings.HasPrefix(name, "run/") || strings.Contains(name, "kubepods")
+	})
 	n.Others["sys/fs/cgroup/cgroup.controllers"], n.Others["sys/fs/cgroup/cgroup.procs"] = "cpuset cpu memory pids\n", "1\n"
-	saysInOrder(t, "verify"+n.flags(), splitCoreCause, `set reservedSystemCPUs: "2-3"`, "ckpt fix")
+	n.Others["proc/uptime"] = "0.0 0.0\n"
+	saysInOrder(t, "verify"+n.flags(), splitCoreCause, `set reservedSystemCPUs: "4"`)
 	for _, fix := range []string{"fix --yes", "fix --boot"} {
 		says(t, fix+n.flags(), exitGood, splitCoreCause, "fail at its next start", "reserve whole cores", "Done: wrote")
 	}
@@ -67,7 +74,7 @@ func TestWarningBeforeAReservedCoreIsAssigned(t *testing.T) {
 	for _, format := range []string{"", " -o json"} {
 		says(t, fits+split+format, exitGood, "the pod would get the reserved CPU 1, so the kubelet's next start would fail")
 	}
-	says(t, "verify --set reservedSystemCPUs=1"+whole, exitGood, "CPUs 0-1 are only partly reserved")
+	says(t, "verify --set reservedSystemCPUs=1"+whole, exitGood, "may give the reserved CPU 1 to a pod", `reservedSystemCPUs "4"`)
 	for _, line := range []string{"verify" + split, fits + whole, "explain --fits cpu=1,memory=1Gi" + split} {
 		says(t, line, exitGood)
 		saysNot(t, line, "whole cores")
@@ -95,7 +102,10 @@ func TestStaticMemoryOnManyNUMANodes(t *testing.T) {
 			{"verify --root " + unedited, exitGood, false},
 			{"verify --set memoryManagerPolicy=Static --root " + unedited, exitBad, true},
 			{"verify --root " + edited, exitBad, true},
+			{"verify -o json --root " + edited, exitBad, true},
+			{"fix --dry-run -o json --root " + edited, exitBad, true},
 			{"fix --yes --root " + edited, exitGood, true},
+			{"verify --only cpu --root " + edited, exitGood, false},
 			{"verify --root " + edited, exitGood, false},
 		} {
 			code, said := runWithInput("", strings.Fields(c.line)...)

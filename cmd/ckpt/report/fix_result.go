@@ -179,6 +179,9 @@ func WriteFixJSON(w io.Writer, f Fix, _ Options) error {
 	} else {
 		out.Error = f.Obstacle // what keeps the kubelet's service from starting, if anything does
 	}
+	if node := f.nodeAssessment(); node != nil {
+		out.Impact = slices.Concat(out.Impact, node.Pitfalls())
+	}
 	// The simulated starts before and after the fix are given only if the node's release is known.
 	if node := f.nodeAssessment(); node != nil && !node.Before.AnyRelease {
 		out.Release, out.Before, out.After = node.Before.Main.Release, &node.Before.Main.Start, &node.After.Main.Start

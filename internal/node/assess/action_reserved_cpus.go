@@ -58,6 +58,7 @@ func (ed editor) reservedCPUEdits(wanted cpuset.CPUSet, count int) (all []candid
 		allWanted,
 		wholeCores(ed.Node, wantedAndFree, wantedAndFree.Size()),
 		wholeCores(ed.Node, free, count),
+		wholeCoresOfSize(ed.Node, free, count),
 		wantedAndFree,
 		wholeCores(ed.Node, free, 1),
 		oneCPU,
@@ -83,6 +84,22 @@ func wholeCores(snap *node.Snapshot, within cpuset.CPUSet, count int) cpuset.CPU
 				cpus = append(cpus, core.Threads...)
 			}
 		}
+	}
+	return cpuset.New(cpus...)
+}
+
+// wholeCoresOfSize is like wholeCores, but returns exactly count CPUs or none. On a hybrid processor, it may pick smaller cores.
+func wholeCoresOfSize(snap *node.Snapshot, within cpuset.CPUSet, count int) cpuset.CPUSet {
+	var cpus []int
+	for _, n := range snap.Machine.Nodes {
+		for _, core := range n.Cores {
+			if len(cpus)+len(core.Threads) <= count && cpuset.New(core.Threads...).IsSubsetOf(within) {
+				cpus = append(cpus, core.Threads...)
+			}
+		}
+	}
+	if len(cpus) < count {
+		return cpuset.New()
 	}
 	return cpuset.New(cpus...)
 }

@@ -102,8 +102,8 @@ func offerPod(s *Scenario, pod *admission.Pod, advise fitAdviser) Fit {
 	for _, c := range fit.Containers {
 		assigned = append(assigned, cpulist.Of(c.CPUs)...)
 	}
-	if reserved := s.splitCores(cpulist.New(assigned)).Intersect(cpulist.Of(s.Start.ReservedCPUs)); len(reserved) > 0 {
-		fit.Warning = "the pod would get the reserved " + cpusPhrase(reserved) + ", so the kubelet's next start would fail. " + reserveWholeCores
+	if reserved := s.splitCores(cpulist.New(assigned)).Intersect(s.reservedCPUs()); len(reserved) > 0 {
+		fit.Warning = "the pod would get the reserved " + cpusPhrase(reserved) + ", so the kubelet's next start would fail. " + s.adviceOnSplitCores()
 	}
 	switch fit.Verdict {
 	case admission.Rejected:

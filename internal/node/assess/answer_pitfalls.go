@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -49,16 +50,22 @@ func (ch checker) splitCoreNote() string {
 	if len(split) == 0 {
 		return ""
 	}
-	return cpusPhrase(split) + " are only partly reserved, so this kubelet may give them to a pod, and then fail at its next start. " +
-		reserveWholeCores
+	return "this kubelet may give the reserved " + cpusPhrase(split.Intersect(ch.reservedCPUs())) + " to a pod, and then fail at its next start. " +
+		ch.adviceOnSplitCores()
 }
 
-const reserveWholeCores = "To prevent that, reserve whole cores; check the new value first with ckpt verify --set"
+func (s *Scenario) adviceOnSplitCores() string {
+	advice := "To prevent that, reserve whole cores"
+	if cores := wholeCoresOfSize(s.Node, unassignedCPUs(s.Node), len(s.reservedCPUs())); !cores.IsEmpty() && !s.hasReservedCgroup() {
+		advice += ", as with reservedSystemCPUs " + strconv.Quote(cores.String())
+	}
+	return advice + ". Run ckpt verify after that edit, before you restart the kubelet"
+}
 
 // staticMemoryNote warns of a hang if the memory policy Static is being turned on with too many NUMA nodes. Otherwise it returns "".
 func (ch checker) staticMemoryNote() string {
 	count := len(ch.Node.Machine.Nodes)
-	if count <= admission.MaxNUMANodes || !ch.settings().StaticMemory() {
+	if count <= admission.MaxNUMANodes || !ch.settings().StaticMemory() || ch.Node.Only == kubelet.CPU {
 		return ""
 	}
 	if wasOn := ch.beforeDeletion().Verdict(startup.MemoryManagerState).Policy == config.MemoryPolicyStatic; wasOn {

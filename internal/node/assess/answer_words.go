@@ -55,7 +55,6 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 	if !a.hasProblems() { // otherwise the solution has this note
 		w.Notes = addOnce(w.Notes, an.evict.pinningNote())
 	}
-	w.Notes = addOnce(w.Notes, an.pitfalls(a)...)
 	w.Notes = addOnce(w.Notes, an.kubeadmNote(a))
 	w.Notes = addOnce(w.Notes, a.NotesOnUndoneEdits()...)
 	an.adviseOnSpecs(&w, a)

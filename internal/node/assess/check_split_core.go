@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"slices"
 	"strconv"
 
 	"k8s.io/utils/cpuset"
@@ -9,6 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -23,7 +23,15 @@ var cpuReservationFields = []string{"reservedSystemCPUs", "kubeReserved.cpu", "s
 func (s *Scenario) splitCores(within cpulist.List) cpulist.List {
 	acrossCores, _ := strconv.ParseBool(s.settings().CPUManagerPolicyOptions[cpualloc.OptionAcrossCores])
 	selector := cpualloc.NewTopology(&s.Node.Machine).Selector(s.Start.Release, map[string]bool{cpualloc.OptionAcrossCores: acrossCores})
-	return selector.CoresMistakenForFree(cpulist.Of(s.Start.ReservedCPUs), within)
+	return selector.CoresMistakenForFree(s.reservedCPUs(), within)
+}
+
+func (s *Scenario) reservedCPUs() cpulist.List {
+	if s.Start.ReservedCPUs == "" && s.settings().StaticCPU() { // the start has failed before the CPU manager
+		reserved, _ := cpulist.Parse(s.settings().ReservedSystemCPUs, machine.MaxCPUs)
+		return reserved
+	}
+	return cpulist.Of(s.Start.ReservedCPUs)
 }
 
 func isAboutReservedCPUs(p problem.Problem) bool {
@@ -67,27 +75,21 @@ func (ch splitCoreCheck) candidates(p problem.Problem) (all []candidate) {
 	if ch.hasReservedCgroup() { // reservedSystemCPUs is not allowed
 		return ch.standardCandidates(p, ch.edit.smallerReservations(len(p.CPUs))...)
 	}
-	reserve := func(cpus cpuset.CPUSet) Action {
-		edit := ch.edit.set("reservedSystemCPUs", strconv.Quote(cpus.String()))
-		edit.Text = "reserve whole cores: " + edit.Text
-		return edit
-	}
-	reserved, free := cpulist.Set(ch.Start.ReservedCPUs), unassignedCPUs(ch.Node)
-	completed := reserve(reserved.Union(cpuset.New(ch.splitCores(ch.Node.Machine.Online())...)))
-	for _, c := range ch.standardCandidates(p) {
-		c.actions = append(slices.Clip(c.actions), completed)
+	count, free := len(ch.reservedCPUs()), unassignedCPUs(ch.Node)
+	for _, cores := range []cpuset.CPUSet{wholeCoresOfSize(ch.Node, free, count), wholeCores(ch.Node, free, count)} {
+		if cores.IsEmpty() {
+			continue
+		}
+		c := changing(ch.edit.set("reservedSystemCPUs", strconv.Quote(cores.String())))
+		c.actions[0].Text = "reserve whole cores: " + c.actions[0].Text
+		if ch.fixesWithoutLoss(p) { // a repair that lasts for one start is better than a kubelet that stays down
+			c.actions = append(c.actions, asAlternatives(ch.fixAction(p))...)
+		}
 		all = append(all, c)
 	}
-	// The first free cores may have more CPUs than the pods can spare. A hybrid processor's last cores have one thread each.
-	last := cpuset.New(free.List()[max(free.Size()-reserved.Size(), 0):]...)
-	var moves []candidate
-	for _, within := range []cpuset.CPUSet{free, last} {
-		if cores := wholeCores(ch.Node, within, reserved.Size()); !cores.IsEmpty() {
-			moves = append(moves, changing(reserve(cores)))
-		}
+	others := ch.edit.reservedCPUEdits(cpuset.New(), count)
+	for i := range others {
+		others[i].note = "the fault can return unless you reserve whole cores, so do that once enough cores are free"
 	}
-	if !ch.fixesWithoutLoss(p) {
-		return slices.Concat(moves, all, ch.standardCandidates(p))
-	}
-	return append(all, ch.standardCandidates(p, moves...)...)
+	return append(all, ch.standardCandidates(p, others...)...)
 }

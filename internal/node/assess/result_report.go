@@ -184,6 +184,7 @@ func (r *Result) reportSnapshot() {
 	r.Notes = slices.Concat(r.Notes, launchNotes(snap), unreadClaimFilesNotes(snap.ClaimEvidence.Unread),
 		idleConnectionNotes(snap), r.unusedArgsNotes())
 	r.Notes = addOnce(r.Notes, SkippedReleaseNote(snap))
+	r.Notes = append(r.Notes, answerer{r.mainChecker()}.pitfalls(r.Main)...)
 	if r.IsPartialSOSReport() {
 		r.Notes = append(r.Notes, PartialSOSReportNote)
 	}

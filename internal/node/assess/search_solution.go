@@ -308,7 +308,9 @@ func (t *trial) wordHiddenStop(d Problem, stopsNow bool) Problem {
 	followsFromOther := slices.ContainsFunc(t.met, func(o obstacle) bool { return d.FollowsFrom(o.Problem) })
 	first := findFirst(t.met, func(o obstacle) bool { return o.Stops && o.File == d.File && slices.Equal(o.CPUs, d.CPUs) })
 	isAboutSameCPUs := len(d.CPUs) > 0 && first != nil && idOf(first.Problem) != idOf(d.Problem)
-	isEarlierSplitCore := func(o obstacle) bool { return idOf(o.Problem) != idOf(d.Problem) && o.at.podsOnSplitCores(o.Problem) != nil }
+	isEarlierSplitCore := func(o obstacle) bool {
+		return idOf(o.Problem) != idOf(d.Problem) && o.at.podsOnSplitCores(o.Problem) != nil
+	}
 	withoutWording := Problem{Problem: d.Problem}
 	switch {
 	case followsFromOther: // the wording of that other problem explains this one too

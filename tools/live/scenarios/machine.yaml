@@ -28,6 +28,6 @@ machine-partly-reserved-core:
   ckpt: fix
   pods: {late: {containers: [{name: c, image: 'i:1', resources: {limits: {cpu: 2, memory: 256Mi}}}]}}
 - {}
-- config: {reservedSystemCPUs: '4,12'}
+- config: {reservedSystemCPUs: '5'}
   pods: {later: {containers: [{name: c, image: 'i:1', resources: {limits: {cpu: 2, memory: 256Mi}}}]}}
 - {}
