@@ -6,7 +6,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
-	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
@@ -98,13 +97,7 @@ func offerPod(s *Scenario, pod *admission.Pod, advise fitAdviser) Fit {
 	q := s.startInput()
 	k := admission.New(&q, &s.Start)
 	fit := Fit{Fit: k.Fit(pod)}
-	var assigned []int
-	for _, c := range fit.Containers {
-		assigned = append(assigned, cpulist.Of(c.CPUs)...)
-	}
-	if reserved := s.splitCores(cpulist.New(assigned)).Intersect(s.reservedCPUs()); len(reserved) > 0 {
-		fit.Warning = "the pod would get the reserved " + cpusPhrase(reserved) + ", so the kubelet's next start would fail. " + s.adviceOnSplitCores()
-	}
+	fit.Warning = answerer{newChecker(s)}.reservedCPUWarning(fit.Containers)
 	switch fit.Verdict {
 	case admission.Rejected:
 		fit.OnEmptyNode = k.FitOnEmptyNode(pod)

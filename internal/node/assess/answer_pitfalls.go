@@ -7,22 +7,11 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // A pitfall is a setting with which the kubelet starts, but can fail once it admits a new pod.
-
-// Pitfalls returns a note on each pitfall that the fix lets take effect.
-func (f *Fix) Pitfalls() (notes []string) {
-	ch := f.Before.mainChecker()
-	if f.Plan.Change(startup.CPUManagerState) != nil {
-		notes = addOnce(notes, ch.splitCoreNote())
-	}
-	if f.Plan.Change(startup.MemoryManagerState) != nil {
-		notes = addOnce(notes, ch.staticMemoryNote())
-	}
-	return notes
-}
 
 // pitfalls returns a note on each pitfall that remains after the actions of a.
 func (an answerer) pitfalls(a *Answer) (notes []string) {
@@ -42,33 +31,46 @@ func (an answerer) pitfalls(a *Answer) (notes []string) {
 }
 
 // splitCoreNote warns of a split core, if the question or a problem is about the reserved CPUs. Otherwise it returns "".
-func (ch checker) splitCoreNote() string {
-	if !ch.asksAbout(cpuReservationFields...) && !slices.ContainsFunc(ch.problems(), isAboutReservedCPUs) {
+func (an answerer) splitCoreNote() string {
+	if !an.asksAbout(cpuReservationFields...) && !slices.ContainsFunc(an.problems(), isAboutReservedCPUs) {
 		return ""
 	}
-	split := ch.splitCores(ch.Node.Machine.Online())
+	split := an.splitCores(an.Node.Machine.Online())
 	if len(split) == 0 {
 		return ""
 	}
-	return "this kubelet may give the reserved " + cpusPhrase(split.Intersect(ch.reservedCPUs())) + " to a pod, and then fail at its next start. " +
-		ch.adviceOnSplitCores()
+	return "this kubelet may give the reserved " + cpusPhrase(split.Intersect(an.reservedCPUs())) + " to a pod, and then fail at its next start. " +
+		an.adviceOnSplitCores()
 }
 
-func (s *Scenario) adviceOnSplitCores() string {
+// reservedCPUWarning returns a warning if the containers of a new pod would get a split core, and otherwise "".
+func (an answerer) reservedCPUWarning(containers []admission.Placement) string {
+	var assigned []int
+	for _, c := range containers {
+		assigned = append(assigned, cpulist.Of(c.CPUs)...)
+	}
+	reserved := an.splitCores(cpulist.New(assigned)).Intersect(an.reservedCPUs())
+	if len(reserved) == 0 {
+		return ""
+	}
+	return "the pod would get the reserved " + cpusPhrase(reserved) + ", so the kubelet's next start would fail. " + an.adviceOnSplitCores()
+}
+
+func (an answerer) adviceOnSplitCores() string {
 	advice := "To prevent that, reserve whole cores"
-	if cores := wholeCoresOfSize(s.Node, unassignedCPUs(s.Node), len(s.reservedCPUs())); !cores.IsEmpty() && !s.hasReservedCgroup() {
+	if cores := wholeCoresOfSize(an.Node, unassignedCPUs(an.Node), len(an.reservedCPUs())); !cores.IsEmpty() && !an.hasReservedCgroup() {
 		advice += ", as with reservedSystemCPUs " + strconv.Quote(cores.String())
 	}
 	return advice + ". Run ckpt verify after that edit, before you restart the kubelet"
 }
 
 // staticMemoryNote warns of a hang if the memory policy Static is being turned on with too many NUMA nodes. Otherwise it returns "".
-func (ch checker) staticMemoryNote() string {
-	count := len(ch.Node.Machine.Nodes)
-	if count <= admission.MaxNUMANodes || !ch.settings().StaticMemory() || ch.Node.Only == kubelet.CPU {
+func (an answerer) staticMemoryNote() string {
+	count := len(an.Node.Machine.Nodes)
+	if count <= admission.MaxNUMANodes || !an.settings().StaticMemory() || an.Node.Only == kubelet.CPU {
 		return ""
 	}
-	if wasOn := ch.beforeDeletion().Verdict(startup.MemoryManagerState).Policy == config.MemoryPolicyStatic; wasOn {
+	if wasOn := an.beforeDeletion().Verdict(startup.MemoryManagerState).Policy == config.MemoryPolicyStatic; wasOn {
 		return ""
 	}
 	return "with memoryManagerPolicy Static and " + strconv.Itoa(count) + " NUMA nodes, the kubelet may hang when it admits a Guaranteed pod, " +

@@ -20,18 +20,18 @@ type splitCoreCheck struct{ baseCheck }
 var cpuReservationFields = []string{"reservedSystemCPUs", "kubeReserved.cpu", "systemReserved.cpu"}
 
 // splitCores returns all CPUs of the split cores that lie within the given CPUs.
-func (s *Scenario) splitCores(within cpulist.List) cpulist.List {
-	acrossCores, _ := strconv.ParseBool(s.settings().CPUManagerPolicyOptions[cpualloc.OptionAcrossCores])
-	selector := cpualloc.NewTopology(&s.Node.Machine).Selector(s.Start.Release, map[string]bool{cpualloc.OptionAcrossCores: acrossCores})
-	return selector.CoresMistakenForFree(s.reservedCPUs(), within)
+func (ch checker) splitCores(within cpulist.List) cpulist.List {
+	acrossCores, _ := strconv.ParseBool(ch.settings().CPUManagerPolicyOptions[cpualloc.OptionAcrossCores])
+	selector := cpualloc.NewTopology(&ch.Node.Machine).Selector(ch.Start.Release, map[string]bool{cpualloc.OptionAcrossCores: acrossCores})
+	return selector.CoresMistakenForFree(ch.reservedCPUs(), within)
 }
 
-func (s *Scenario) reservedCPUs() cpulist.List {
-	if s.Start.ReservedCPUs == "" && s.settings().StaticCPU() { // the start has failed before the CPU manager
-		reserved, _ := cpulist.Parse(s.settings().ReservedSystemCPUs, machine.MaxCPUs)
+func (ch checker) reservedCPUs() cpulist.List {
+	if ch.Start.ReservedCPUs == "" && ch.settings().StaticCPU() { // the start has failed before the CPU manager
+		reserved, _ := cpulist.Parse(ch.settings().ReservedSystemCPUs, machine.MaxCPUs)
 		return reserved
 	}
-	return cpulist.Of(s.Start.ReservedCPUs)
+	return cpulist.Of(ch.Start.ReservedCPUs)
 }
 
 func isAboutReservedCPUs(p problem.Problem) bool {

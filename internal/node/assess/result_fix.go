@@ -227,6 +227,18 @@ func (f *Fix) Undecided() error {
 // Costs returns sentences that say how a change affects running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainChecker().costsOf(c) }
 
+// Pitfalls returns a note on each setting that the fix lets take effect, and with which a new pod can make the kubelet fail.
+func (f *Fix) Pitfalls() (notes []string) {
+	an := answerer{f.Before.mainChecker()}
+	if f.Plan.Change(startup.CPUManagerState) != nil {
+		notes = addOnce(notes, an.splitCoreNote())
+	}
+	if f.Plan.Change(startup.MemoryManagerState) != nil {
+		notes = addOnce(notes, an.staticMemoryNote())
+	}
+	return notes
+}
+
 // LossyAlternative returns the command that repairs only the files, and what pods lose by that. It is for an operator who cannot
 // follow better advice, such as bringing CPUs back online.
 //

@@ -79,7 +79,7 @@ func (t *trial) firstRiskyStart(actions []Action) int {
 func (out *solution) addNotesForTalos(t *trial) {
 	if t.search.node.Node.Kubelet.Running && slices.ContainsFunc(out.actions, func(a Action) bool { return a.phase() == repairing }) {
 		out.addNote("ckpt fix does not write beside a running kubelet, and Talos cannot stop its kubelet. " +
-			"If the kubelet still runs at that step, " + t.prepared.repairBesideTalosKubelet())
+			"If the kubelet still runs at that step, " + repairBesideTalosKubelet(t.prepared))
 	}
 	for _, when := range []phase{reviving, editing} {
 		isEdit := func(a Action) bool {
@@ -98,7 +98,7 @@ func (out *solution) addNotesForTalos(t *trial) {
 
 // repairBesideTalosKubelet says how to get good state files on Talos while the kubelet runs. A reboot must not leave a file that stops
 // the kubelet, because nothing could then start ckpt's pod.
-func (ch checker) repairBesideTalosKubelet() string {
+func repairBesideTalosKubelet(ch checker) string {
 	n := ch.Node
 	survivesReboot := func(p problem.Problem) bool {
 		// Talos decodes only a few fields, so it may overlook damage that leaves the JSON valid.
