@@ -21,9 +21,13 @@ var cpuReservationFields = []string{"reservedSystemCPUs", "kubeReserved.cpu", "s
 
 // splitCores returns all CPUs of the split cores that lie within the given CPUs.
 func (ch checker) splitCores(within cpulist.List) cpulist.List {
+	reserved := ch.reservedCPUs()
+	if len(reserved.Intersect(within)) == 0 { // this saves building the topology for nearly every pod
+		return nil
+	}
 	acrossCores, _ := strconv.ParseBool(ch.settings().CPUManagerPolicyOptions[cpualloc.OptionAcrossCores])
 	selector := cpualloc.NewTopology(&ch.Node.Machine).Selector(ch.Start.Release, map[string]bool{cpualloc.OptionAcrossCores: acrossCores})
-	return selector.CoresMistakenForFree(ch.reservedCPUs(), within)
+	return selector.CoresMistakenForFree(reserved, within)
 }
 
 func (ch checker) reservedCPUs() cpulist.List {
@@ -38,7 +42,7 @@ func isAboutReservedCPUs(p problem.Problem) bool {
 	return isOneOf(p, finding.ReservedCPUs) || p.Cause == problem.CPUsReserved
 }
 
-// podsOnSplitCores returns the pods that have whole split cores, if that explains all of the problem p. Otherwise it returns nil.
+// podsOnSplitCores returns the pods that have all threads of a split core. It returns nil unless those cores include every CPU of p.
 func (ch checker) podsOnSplitCores(p problem.Problem) (pods []startup.Holder) {
 	if !isAboutReservedCPUs(p) || len(p.CPUs) == 0 || ch.asksAbout(cpuReservationFields...) {
 		return nil
@@ -82,7 +86,7 @@ func (ch splitCoreCheck) candidates(p problem.Problem) (all []candidate) {
 		}
 		c := changing(ch.edit.set("reservedSystemCPUs", strconv.Quote(cores.String())))
 		c.actions[0].Text = "reserve whole cores: " + c.actions[0].Text
-		if ch.fixesWithoutLoss(p) { // a repair that lasts for one start is better than a kubelet that stays down
+		if ch.fixesWithoutLoss(p) { // ckpt fix refuses a repair that is not advised, and the kubelet would stay down
 			c.actions = append(c.actions, asAlternatives(ch.fixAction(p))...)
 		}
 		all = append(all, c)
