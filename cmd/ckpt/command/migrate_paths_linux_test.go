@@ -71,7 +71,7 @@ func TestCommandsAgreeOnWhatAPathIs(t *testing.T) {
 		{"kubelet.log", "is a log", "is a log", "is a log", exitUndecided},
 		{"journal.json", "is a log", "is a log", "is a log", exitUndecided},
 		{"quoted", "is damaged", "undo this damage", "is damaged", exitBad},
-		{"empty", "empty is empty.", "is empty", "is empty", exitBad},
+		{"empty", "empty is empty.", "the file is empty", "the file is empty", exitBad},
 		{"missing", "does not exist", "does not exist", "does not exist", exitUndecided},
 	} {
 		for command, want := range map[string]string{"verify": tt.verify, "fix --dry-run": tt.fix, "migrate --kubelet 1.37 --dry-run": tt.migrate} {
