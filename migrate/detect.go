@@ -48,8 +48,10 @@ import (
 // warning to log/slog, at most once per process for a type. If sum panics on those values, there is no warning.
 //
 // After you set a form, Sealed still reads the files that it wrote while it guessed. So reading an old file does not show whether you
-// chose the right form. Test a rollback instead: write a value with an empty map, and let the old release read that file. If a type has
-// more than six omitempty maps and slices, set all forms in one release. Otherwise the files of the releases between can be rejected.
+// chose the right form. Test a rollback instead: write a value with an empty map, and let the old release read that file.
+//
+// If a type has more than six omitempty maps and slices, set all their forms at once. A later release may reject files that were
+// written while only some of the forms were set.
 //
 // In all other respects, the checksum covers the value as encoding/json decodes it. So an omitted field within an element of a map,
 // slice or array counts as nil unless sum initializes it. Sealed does not warn of such a field.
@@ -115,7 +117,7 @@ func (v Version[T]) Detect(file []byte) (Document, error) {
 		}
 		failures = append(failures, err)
 	}
-	// This search is slow, and a file of an older version would pay for it in the loop above.
+	// Guessed forms are tried last, because that search would slow down the reading of every older file.
 	for i, link := range links {
 		if !needsNewer(members, link, links[:i]) && link.WasGuessed(file) {
 			return Document{link.Name, file}, nil

@@ -28,7 +28,8 @@ func (r *reader) findAwaitedChecks() map[string]bool {
 	for _, d := range r.snap.Deleted {
 		written := r.files.modTime(path.Join(r.snap.Dir, d.Name))
 		used := later(started, written)
-		mayBeCopies := configured.Sub(written).Abs() <= sameMoment // their age would then say nothing about Talos
+		// Copying a node gives all files the same time, which says nothing about Talos' check.
+		mayBeCopies := configured.Sub(written).Abs() <= sameMoment
 		switch {
 		case time.Since(configured) > talosCheckTime && !mayBeCopies:
 			awaits[d.Name] = false

@@ -173,7 +173,8 @@ const PassExtraArgs = "look up the kubelet's extraArgs in the machine configurat
 	"and add them to each ckpt command as --kubelet-flags='--NAME=VALUE' (or --kubelet-flags='' if there are none)"
 
 // RepairOnTalos says how to repair a file on Talos that the running kubelet will refuse at its next start.
-const RepairOnTalos = "keep ckpt's pod running, and let a loop in it repeat ckpt fix, because kubectl exec needs a working kubelet. " +
+const RepairOnTalos = "keep ckpt's pod running, and let a loop in it repeat ckpt fix. " +
+	"The loop is needed because kubectl exec does not work while the kubelet is down. " +
 	"Add --yes, --kubelet RELEASE, and the kubelet's extraArgs as --kubelet-flags; try that command with --dry-run first. " +
 	"Then run talosctl service kubelet restart, so that the loop repairs the files while the kubelet fails"
 

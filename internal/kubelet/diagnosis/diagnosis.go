@@ -336,7 +336,7 @@ func (e *explainer) propose(original []byte, description, evidence string) bool 
 		switch {
 		case mended != nil && e.proposeOriginal(e.withKubeletsSpelling(original, mended, v), noEvidence):
 			return true
-		case description != "":
+		case description != "": // the line was only wrapped, so the caller's description holds
 		case mended != nil && mended.isIgnored():
 			e.isDamageIgnored = true
 			return false

@@ -43,7 +43,7 @@ type token struct {
 	from, to int
 }
 
-// mendedToken returns the token of original that contains its whole difference from damaged, or nil if there is none.
+// mendedToken returns the only token in which original differs from damaged. It returns nil for any other difference.
 func mendedToken(original *jsontree.Tree, damaged []byte) *token {
 	from, to, _ := differingRange(withoutFinalSpace(original.Text), withoutFinalSpace(damaged))
 	if from == to && 0 < from && from < len(damaged) && damaged[from] == damaged[from-1] {
@@ -96,7 +96,7 @@ func (t *token) kubeletsSpelling(v Version) string {
 }
 
 // withKubeletsSpelling returns original with its token t as a kubelet would write it. It returns nil if that changes nothing, or if
-// it would take more damage to explain the file.
+// the result differs more from the damaged file than original does.
 func (e *explainer) withKubeletsSpelling(original []byte, t *token, v Version) []byte {
 	spelling := t.kubeletsSpelling(v)
 	if spelling == "" || spelling == string(original[t.from:t.to]) {

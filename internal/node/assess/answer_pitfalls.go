@@ -59,7 +59,7 @@ func (an answerer) reservedCPUWarning(containers []admission.Placement) string {
 func (an answerer) adviceOnSplitCores() string {
 	advice := "To prevent that, reserve whole cores"
 	if cores := wholeCoresOfSize(an.Node, unassignedCPUs(an.Node), len(an.reservedCPUs())); !cores.IsEmpty() && !an.hasReservedCgroup() {
-		advice += ", as with reservedSystemCPUs " + strconv.Quote(cores.String())
+		advice += ", for example with reservedSystemCPUs " + strconv.Quote(cores.String())
 	}
 	return advice + ". Run ckpt verify after that edit, before you restart the kubelet"
 }

@@ -227,7 +227,7 @@ func (f *Fix) Undecided() error {
 // Costs returns sentences that say how a change affects running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainChecker().costsOf(c) }
 
-// Pitfalls returns a note on each setting that the fix lets take effect, and with which a new pod can make the kubelet fail.
+// Pitfalls returns notes on settings that can make the kubelet fail after the fix, once it admits a new pod.
 func (f *Fix) Pitfalls() (notes []string) {
 	an := answerer{f.Before.mainChecker()}
 	if f.Plan.Change(startup.CPUManagerState) != nil {

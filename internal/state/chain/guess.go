@@ -91,8 +91,8 @@ func (s *seal[T]) guessedFields(data []byte) (guessed []roundtrip.OmittedField, 
 // checksum matches by accident.
 const maxMixedForms = 6
 
-// unmarshalGuessed decodes a document that a Sealed version wrote before its function sum set the forms that it sets now. It returns
-// nil for any other document.
+// unmarshalGuessed decodes a document that was written while Sealed still guessed whether some maps or slices were nil or empty. It
+// returns nil if no guess makes the checksum match.
 func (v Version[T]) unmarshalGuessed(data []byte) *T {
 	var withNil, withEmpty T
 	if v.seal == nil || json.Unmarshal(data, &withNil) != nil || json.Unmarshal(data, &withEmpty) != nil {
@@ -100,8 +100,8 @@ func (v Version[T]) unmarshalGuessed(data []byte) *T {
 	}
 	roundtrip.MakeOmittedMaps(&withEmpty)
 	for _, guess := range []*T{&withNil, &withEmpty} {
-		// paths are the fields in which sum contradicts the guess. The first round finds them. sum may have set some of them when
-		// the document was written, so alreadySet has a bit for each.
+		// The first round collects in paths the fields whose form now differs from the guess. The release that wrote the document may
+		// already have set some of these forms, so each combination is tried. Bit i of alreadySet stands for paths[i].
 		var paths []string
 		for alreadySet := 0; alreadySet < 1<<min(len(paths), maxMixedForms); alreadySet++ {
 			wasGuessed := func(path string) bool {
@@ -118,7 +118,8 @@ func (v Version[T]) unmarshalGuessed(data []byte) *T {
 	return nil
 }
 
-// unmarshalWithForms decodes data if it is intact with the forms of guess in the chosen fields. The result has the forms that sum sets.
+// unmarshalWithForms decodes data, and verifies it with the forms that the chosen fields have in guess. It returns nil if that fails.
+// The result has the forms that sum sets.
 func (v Version[T]) unmarshalWithForms(data []byte, guess *T, isChosen func(path string) bool) *T {
 	value := new(T)
 	if json.Unmarshal(data, value) != nil {
