@@ -13,22 +13,30 @@ import (
 
 // DeviceCheckpoint implements checkpoint.Checkpoint.
 type DeviceCheckpoint struct {
-	Devices  map[string]string
+	Devices  map[string]string `json:",omitempty"`
 	Checksum checksum.Checksum
 }
 
+// content returns what the checksum covers: a copy of c without the checksum itself.
+func (c DeviceCheckpoint) content() *DeviceCheckpoint {
+	if c.Devices == nil { // omitempty omits both nil and empty maps, but their checksums differ
+		c.Devices = map[string]string{}
+	}
+	c.Checksum = 0
+	return &c
+}
+
 func (c *DeviceCheckpoint) MarshalCheckpoint() ([]byte, error) {
-	c.Checksum = checksum.New(c.Devices)
+	c.Checksum = checksum.New(c.content())
 	return json.Marshal(c)
 }
 
-func (c *DeviceCheckpoint) UnmarshalCheckpoint(blob []byte) error {
-	return json.Unmarshal(blob, c)
+func (c *DeviceCheckpoint) UnmarshalCheckpoint(data []byte) error {
+	*c = DeviceCheckpoint{Devices: map[string]string{}} // json.Unmarshal would keep old entries
+	return json.Unmarshal(data, c)
 }
 
-func (c *DeviceCheckpoint) VerifyChecksum() error {
-	return c.Checksum.Verify(c.Devices)
-}
+func (c *DeviceCheckpoint) VerifyChecksum() error { return c.Checksum.Verify(c.content()) }
 
 func ExampleNewCheckpointManager() {
 	dir, err := os.MkdirTemp("", "driver")

@@ -114,7 +114,9 @@ func release1Accepts(file []byte) bool {
 	type Checkpoint V1
 	c := Checkpoint{Devices: map[string]string{}}
 	err := json.Unmarshal(file, &c)
+	stored := c.Checksum
+	c.Checksum = 0
 	hash := fnv.New32a()
-	fmt.Fprint(hash, dump.ForHash(&Checkpoint{Devices: c.Devices}))
-	return err == nil && c.Checksum == checksum.Checksum(hash.Sum32())
+	fmt.Fprint(hash, dump.ForHash(&c))
+	return err == nil && stored == checksum.Checksum(hash.Sum32())
 }

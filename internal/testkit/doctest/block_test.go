@@ -63,6 +63,16 @@ func blocks(t *testing.T) []block {
 	return all
 }
 
+// readmeExamples returns the Go blocks of the README.
+func readmeExamples(t *testing.T) []block {
+	t.Helper()
+	examples := slices.DeleteFunc(blocks(t), func(b block) bool { return b.file != "README.md" || b.lang != "go" })
+	if len(examples) == 0 {
+		t.Fatal("README.md has no Go example")
+	}
+	return examples
+}
+
 // parse finds the fenced blocks in text. Fences may be indented, as in lists.
 func parse(name, text string) ([]block, error) {
 	var found []block

@@ -9,7 +9,6 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -31,12 +30,8 @@ func TestReadmeGoGet(t *testing.T) {
 	if line == nil {
 		t.Fatal("README.md has no go get line")
 	}
-	examples := slices.DeleteFunc(blocks(t), func(b block) bool { return b.file != "README.md" || b.lang != "go" })
-	if len(examples) == 0 {
-		t.Fatal("README.md has no Go example")
-	}
 	dir := t.TempDir()
-	for _, example := range examples {
+	for _, example := range readmeExamples(t) {
 		pkg := filepath.Join(dir, path.Base(example.pkg()))
 		must(t, os.Mkdir(pkg, 0o700))
 		must(t, os.WriteFile(filepath.Join(pkg, "main.go"), []byte(program(example)), 0o600))
