@@ -93,6 +93,10 @@ func (v Version[T]) Verified(verify func(*T) error) Version[T] {
 // Detect does not choose an older version if the file has a top-level member that only a newer version knows. Such a file is a
 // damaged newer file, and reading it as the older version would give an incomplete state.
 //
+// Give each new version its own type name, such as CheckpointV2, and compute its checksum under that name. Otherwise, two versions
+// that differ only inside the entries of a map or slice can write the same file when there are no entries. Detect then chooses the
+// newer version, so Decode skips its up function. A version that is already released must keep the name in its checksum.
+//
 // A Sealed version refuses a file whose checksum is 0 or missing, although kubelets accept such a file of the CPU manager. To accept
 // it too, use [Version.Verified] instead.
 func (v Version[T]) Detect(file []byte) (Document, error) {

@@ -120,3 +120,29 @@ func TestDetectNamesAMissingChecksum(t *testing.T) {
 		}
 	}
 }
+
+func TestDetectNeedsATypeNameForEachVersionOfAnIdleFile(t *testing.T) {
+	type entryV1 struct{ Device string }
+	type entryV2 struct{ Devices []string }
+	type fileV1 struct {
+		Entries  map[string]entryV1
+		Checksum checksum.Checksum
+	}
+	type fileV2 struct {
+		Entries  map[string]entryV2
+		Checksum checksum.Checksum
+	}
+	oldNames := checksum.Merge(checksum.Name[fileV1]("main.File"), checksum.Name[entryV1]("main.Entry"))
+	older := migrate.First[fileV1]("v1").Sealed(oldNames, func(f *fileV1) *checksum.Checksum { return &f.Checksum })
+	idle, err := older.EncodeAs("v1", fileV1{Entries: map[string]entryV1{}})
+	must(t, err)
+
+	for nameOfV2, want := range map[string]string{"main.File": "v2", "main.FileV2": "v1"} {
+		newNames := checksum.Merge(checksum.Name[fileV2](nameOfV2), checksum.Name[entryV2]("main.Entry"))
+		newer := migrate.Next(older, "v2", func(fileV1) (fileV2, error) { return fileV2{}, nil }, nil).
+			Sealed(newNames, func(f *fileV2) *checksum.Checksum { return &f.Checksum })
+		if doc, err := newer.Detect(idle.JSON); err != nil || doc.Version != want {
+			t.Errorf("with v2 named %s, the idle file of v1 is detected as %q, %v; want %s", nameOfV2, doc.Version, err, want)
+		}
+	}
+}
