@@ -208,7 +208,7 @@ func (r *reader) recordConfigError(name string, err error) (kubeletError string)
 		if kubeletInstalled && r.opts.Flags == nil {
 			r.snap.Gaps.Add(gap.Config, name, fmt.Errorf("there is no %s, and no systemd unit shows the kubelet's configuration", name))
 		} else {
-			r.addNote("%s does not exist, so ckpt assumes the default configuration; use --config to name another file", name)
+			r.snap.DefaultConfigNote = name + " does not exist, so ckpt assumes the default configuration; use --config to name another file"
 		}
 		return ""
 	}

@@ -79,6 +79,8 @@ type Snapshot struct {
 	Exposed string
 	// Notes describe how the node was read.
 	Notes []string
+	// DefaultConfigNote says that the default configuration is assumed, or is empty. Unlike Notes, it is a part of the answer.
+	DefaultConfigNote string
 }
 
 // Kubelet is the kubelet that would start next.

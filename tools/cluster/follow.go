@@ -73,13 +73,37 @@ func (a action) givesPods() bool { return strings.Contains(a.Text, podsFlag) }
 // steps returns the instructions in their order, without alternatives.
 func (a answer) steps() (steps []action) {
 	for _, answer := range a.Answers {
-		for _, step := range answer.Actions {
+		for _, step := range withoutMakingRoom(answer.Actions) {
 			if !step.Instead {
 				steps = append(steps, step)
 			}
 		}
 	}
 	return steps
+}
+
+func (a action) makesRoom() bool {
+	return a.Kind == "correct-config" && strings.HasPrefix(a.Text, "make room")
+}
+
+// withoutMakingRoom returns the instructions for an operator who cannot make room, because that step gives no value. As the notes of
+// the answer say, the operator then accepts the loss. The trial still shows whether ckpt has named the right pods.
+func withoutMakingRoom(actions []action) []action {
+	if !slices.ContainsFunc(actions, action.makesRoom) {
+		return actions
+	}
+	actions = slices.DeleteFunc(slices.Clone(actions), action.makesRoom)
+	needsConsent := slices.ContainsFunc(actions, func(a action) bool { return a.AllowLoss })
+	for i, a := range actions {
+		switch {
+		case a.Kind == "run-fix" && needsConsent:
+			actions[i].Instead = !a.AllowLoss
+		case a.needsGoodAnswer(), a.stopsAtBadAnswer():
+			_, start, _ := strings.Cut(a.Text, ", ")
+			actions[i].Text = despiteLoss + ", " + start
+		}
+	}
+	return actions
 }
 
 // avoidsLoss reports whether an answer has advice that a program can take, without --allow-loss.

@@ -114,3 +114,14 @@ func TestCommandIsFoundAmongTheStepsOfANote(t *testing.T) {
 		t.Errorf("got %q, want %q", got, command)
 	}
 }
+
+func TestOperatorWhoCannotMakeRoomAcceptsTheLoss(t *testing.T) {
+	steps := answerOf(t, 1, `{"answers":[{"actions":[
+		{"kind":"correct-config","text":"make room for the pods: raise maxPods"},
+		{"kind":"run-fix","text":"ckpt fix"},
+		{"kind":"run-fix","text":"ckpt fix --allow-loss","allowLoss":true,"instead":true},
+		{"kind":"start-service","text":"unless the answer is bad (exit code 1), start the kubelet"}]}]}`).steps()
+	if got, want := describe(steps), "ckpt fix --allow-loss; if the answer names no other problem, start the kubelet"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -28,9 +28,11 @@ func (a action) needsGoodAnswer() bool { return strings.HasPrefix(a.Text, "if th
 // stopsAtBadAnswer reports whether the instruction is a start that only a bad answer holds back.
 func (a action) stopsAtBadAnswer() bool { return strings.HasPrefix(a.Text, "unless the answer is bad") }
 
+const despiteLoss = "if the answer names no other problem"
+
 // acceptsLoss reports whether the instruction goes ahead in spite of a bad answer.
 func (a action) acceptsLoss() bool {
-	return a.AllowLoss || strings.HasPrefix(a.Text, "if the answer names no other problem")
+	return a.AllowLoss || strings.HasPrefix(a.Text, despiteLoss)
 }
 
 // check takes a step that runs ckpt verify.

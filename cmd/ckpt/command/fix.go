@@ -203,8 +203,10 @@ func printNotesOnNode(cmd *cobra.Command, snap *node.Snapshot) {
 	for _, text := range snap.Notes {
 		printNote(cmd, text)
 	}
-	if text := assess.PodListNote(snap); text != "" {
-		printNote(cmd, text)
+	for _, text := range []string{snap.DefaultConfigNote, assess.PodListNote(snap)} {
+		if text != "" {
+			printNote(cmd, text)
+		}
 	}
 }
 

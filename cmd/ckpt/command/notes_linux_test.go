@@ -105,3 +105,19 @@ func TestStaticPodIsNamedByItsManifest(t *testing.T) {
 		t.Errorf("want the name of the pod that has CPU 4, and not its UID:\n%s%s", out, errs)
 	}
 }
+
+func TestAssumedConfigurationIsNamedOnce(t *testing.T) {
+	n := newPodNode(t, podNeeds{pinned: true})
+	const note = "ckpt assumes the default configuration"
+	saysNot(t, "verify --kubelet-flags="+n.flags(), note)
+
+	n.Config = nil
+	flags := " --kubelet-flags=" + n.flags()
+	for _, command := range []string{
+		"verify", "verify --steps", "verify -o json", "verify " + namedCPUFile, "explain", "fix --dry-run", "fix --dry-run --allow-loss",
+	} {
+		if _, said := runWithInput("", strings.Fields(command+flags)...); strings.Count(said, note) != 1 {
+			t.Errorf("ckpt %s says\n%swant %q once", command, said, note)
+		}
+	}
+}

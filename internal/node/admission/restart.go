@@ -25,6 +25,8 @@ type Outcome struct {
 	// kubelet pins a container's memory only when it creates the container.
 	MemoryUnpinned []string
 	Restarts       Restarts
+	// Withheld are the resources that pods lack only because of the kubelet's settings. The machine has enough of them.
+	Withheld []kubelet.ResourceName
 }
 
 // Loss is a pod that a restarted kubelet rejects, or that gets other CPUs, memory or devices than it had.
@@ -74,7 +76,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 	if k.err != nil {
 		return Outcome{Unknown: []UnknownOutcome{{Why: k.err.Error()}}}
 	}
-	k.rejectOvercommitted(results)
+	out.Withheld = k.rejectOvercommitted(results)
 	out.Restarts = k.FindRestarts()
 	// If it is unclear whether a static pod keeps its UID, the simulation gives it a new UID and new assignments. Should the
 	// pod keep its UID after all, those resources stay free for the other pods.

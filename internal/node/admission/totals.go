@@ -285,11 +285,11 @@ func (k *Kubelet) unseenOverhead() amounts {
 
 // rejectOvercommitted adds a rejection to the results of the pods that exceed what the node can allocate, as after a
 // larger reservation. Such a rejection is never certain: the kubelet may still use the allocatable resources that the API
-// server has on record.
+// server has on record. The result is [Outcome.Withheld].
 //
 // Nothing is rejected unless even the lower bounds of the requests add up to too much. The upper bounds then decide
 // which pods may be the ones that no longer fit.
-func (k *Kubelet) rejectOvercommitted(results []*podResult) {
+func (k *Kubelet) rejectOvercommitted(results []*podResult) (withheld []kubelet.ResourceName) {
 	var admitted []*podResult
 	check := overcommitCheck{kubelet: k, mostRequested: make(map[*podResult]amounts, len(results))}
 	leastRequested := make(map[*podResult]amounts, len(results))
@@ -309,7 +309,7 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 	leastTotal := k.peakRequests(batches, leastRequested)
 	check.overcommitted = k.overcommittedResources(leastTotal)
 	if check.overcommitted == nil {
-		return
+		return nil
 	}
 	lacking := check.admit(batches)
 	firstPreemption := slices.IndexFunc(batches, func(batch []*podResult) bool {
@@ -328,6 +328,10 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 			p.rejection.Detail += "; the kubelet preempts as many pods as a critical pod needs"
 		}
 	}
+	exceedsMachine := func(name kubelet.ResourceName) bool {
+		return name != podCount && leastTotal[name] > capacityOf(k.machine)[name]
+	}
+	return slices.DeleteFunc(check.overcommitted, exceedsMachine)
 }
 
 // countsWhenRejected reports whether the pod's requests may take up room even after its rejection. That is so for a static pod

@@ -32,16 +32,21 @@ func changing(actions ...Action) candidate { return candidate{actions: actions} 
 // prefers other candidates.
 func givingUp(actions ...Action) candidate { return candidate{actions: actions, concedes: true} }
 
-// undoing returns a candidate that takes back a change of the configuration. setting is that change, as field=value. The safe way
-// to make it needs a working kubelet for a drain, so the note only gives the command to ask for that way later.
+// undoing returns a candidate that takes back a change of the configuration. setting is that change, as field=value.
 func (cmd commands) undoing(setting string, actions ...Action) candidate {
 	actions = slices.Clone(actions)
 	if !cmd.Planned { // another release may have another default
 		actions[0].Text = "undo the change: " + actions[0].Text
 	}
+	return changing(actions...).noting(cmd.noteOnSafeChange(setting))
+}
+
+// noteOnSafeChange is for a change, given as field=value, that the advice replaces. The safe way to make it needs a working kubelet
+// for a drain, so the note only gives the command to ask for that way later.
+func (cmd commands) noteOnSafeChange(setting string) string {
 	ask := cmd.verifyAt(atFiles)
 	ask.args += setFlags([]string{setting})
-	return changing(actions...).noting(note{"to see how to make the change safely afterwards", []Action{ask.step()}}.String())
+	return note{"to see how to make the change safely afterwards", []Action{ask.step()}}.String()
 }
 
 // noting returns a copy of the candidate with a note.
@@ -85,6 +90,11 @@ func (c candidate) proof() proof {
 // isHarmlessChange reports whether the candidate only changes the node's configuration, machine or files. It needs
 // neither ckpt fix nor an eviction, and running pods lose nothing.
 func (c candidate) isHarmlessChange() bool { return c.proof() == byChange && !c.loses }
+
+// mayLetLossHappen is like letsLossHappen, but includes a candidate that prevents the loss only if the operator finds room.
+func (c candidate) mayLetLossHappen() bool {
+	return c.letsLossHappen || slices.ContainsFunc(c.actions, isMakingRoom)
+}
 
 // editedFields returns the configuration fields that the candidate sets or removes.
 func (c candidate) editedFields() (fields []string) {

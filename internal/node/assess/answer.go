@@ -124,6 +124,11 @@ func (a *Answer) wordingWithoutActions() Wording {
 // start, or with a cordon for it, the copy leaves out the start.
 func (a *Answer) OnceStarted() *Answer {
 	started := *a
+	if slices.ContainsFunc(a.Actions, isMakingRoom) { // it is too late for that, so only the clean-up is left
+		started.Fix = instructionTexts(filter(a.Actions, Action.onlyReplacesPods))
+		started.Notes = filter(a.Notes, func(text string) bool { return text != noteWithoutRoom })
+		return &started
+	}
 	start := slices.IndexFunc(a.Actions, func(step Action) bool { return !step.isCordon })
 	if start >= 0 && a.Actions[start].phase() == starting {
 		started.Fix = instructionTexts(slices.Concat(a.Actions[:start], a.Actions[start+1:]))

@@ -254,12 +254,24 @@ func (ch readmissionCheck) takeTheRisk(p problem.Problem) candidate {
 }
 
 // candidatesForFullNode returns the possible solutions for pods that are rejected because the node lacks room. In
-// order, they are: evict the pods, have the operator make room for static pods, or accept the loss.
+// order, they are: evict the pods, have the operator make room, or accept the loss.
 func (ch readmissionCheck) candidatesForFullNode(p problem.Problem) []candidate {
-	const makeRoom = "lower the reservations, or raise the limit on pods"
 	all := ch.evict.candidates(p.Pods)
-	isStatic := func(h startup.Holder) bool { return ch.pods().Pod(h.Pod).IsStatic() }
-	if slices.ContainsFunc(p.Pods, isStatic) { // a static pod cannot move to another node
+	var edits []Action
+	for _, resource := range ch.simulateAdmission().Withheld {
+		if edit, fields := ch.edit.makeRoom(string(resource)); !ch.asksAbout(fields...) {
+			edits = append(edits, edit)
+		}
+	}
+	hasStaticPod := slices.ContainsFunc(p.Pods, func(h startup.Holder) bool { return ch.pods().Pod(h.Pod).IsStatic() })
+	if edits != nil {
+		// There may be no room to spare, so this counts as a loss. At a lower price, the search would choose edits that overfill the node.
+		// A static pod cannot move to another node, so making room is its only solution.
+		steps := append(edits, ch.startDespite(p)...)
+		return append(all, candidate{actions: steps, note: noteWithoutRoom, loses: !hasStaticPod, concedes: true})
+	}
+	const makeRoom = "lower the reservations, or raise the limit on pods"
+	if hasStaticPod {
 		all = append(all, givingUp(Action{Kind: Manual, Text: "leave room for the static pods: " + makeRoom}))
 	}
 	for _, loss := range ch.lossCandidates(p) {

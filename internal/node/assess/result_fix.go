@@ -46,7 +46,7 @@ type Fix struct {
 // start, or it frees unused entries to make room for pods. A harmless one, such as rebuilding a missing file, stays if it
 // may protect running pods. But --boot keeps none, because it is limited to the changes that are needed.
 func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, error) {
-	question := Options{Flags: o.Flags, PodList: o.PodList, Dir: o.Dir, plansLoss: o.AllowLoss}
+	question := Options{Flags: o.Flags, PodList: o.PodList, Dir: o.Dir, plansFix: true, plansLoss: o.AllowLoss}
 	if len(o.Files) == 1 {
 		question.File = o.Files[0]
 	}
@@ -293,7 +293,7 @@ func (f *Fix) Readmission() (losses, prevention []string) {
 	}
 	if losses != nil {
 		for _, a := range newSearch(ch.Scenario).solve().actions {
-			if a.edit != nil {
+			if a.edit != nil || a.makesRoom {
 				prevention = addOnce(prevention, a.Text+reloadAfterEditOf(a.File))
 			}
 		}

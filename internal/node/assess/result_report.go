@@ -183,6 +183,9 @@ func (r *Result) reportSnapshot() {
 	}
 	r.Notes = slices.Concat(r.Notes, launchNotes(snap), unreadClaimFilesNotes(snap.ClaimEvidence.Unread),
 		idleConnectionNotes(snap), r.unusedArgsNotes())
+	if !r.Options.plansFix { // ckpt fix prints this note before its plan
+		r.Notes = addOnce(r.Notes, snap.DefaultConfigNote)
+	}
 	r.Notes = addOnce(r.Notes, SkippedReleaseNote(snap))
 	r.Notes = append(r.Notes, answerer{r.mainChecker()}.pitfalls(r.Main)...)
 	if r.IsPartialSOSReport() {

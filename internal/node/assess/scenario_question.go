@@ -40,6 +40,8 @@ type Options struct {
 	// endsFix is set for the answer with which ckpt fix ends. The user has just decided about its losses, and the kubelet
 	// may already have started, so that answer offers no way to avoid them.
 	endsFix bool
+	// plansFix is set for all answers that ckpt fix prints.
+	plansFix bool
 	// plansLoss is set for the answer above the plan of ckpt fix --allow-loss. That plan names the harm of a repair itself.
 	plansLoss bool
 }

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node/admission"
@@ -24,6 +25,10 @@ func (out *solution) adviseFix(t *trial) []Action {
 		fix = fix.allowingLoss()
 	}
 	fix.Pods = t.prepared.evict.podsOf(distinctPods(losers))
+	if !fix.AllowLoss && slices.ContainsFunc(t.actions(), isMakingRoom) && t.startNeedsConsent() {
+		out.notes = append(out.notes, note{"to repair the files without making room", []Action{fix.allowingLoss()}})
+		return append([]Action{fix}, asAlternatives(fix.allowingLoss())...)
+	}
 	if !fix.AllowLoss || !t.isPodListWorthAsking() {
 		return []Action{fix}
 	}
@@ -119,7 +124,7 @@ func (t *trial) lossyChanges() []remedy.Change {
 //   - The step deletes a state file that pods need.
 func (out *solution) addCosts(st step, d *Problem) {
 	switch {
-	case st.letsLossHappen && !isLossInFirstLine(st, d):
+	case st.mayLetLossHappen() && !isLossInFirstLine(st, d):
 		loss := st.at.describe(st.Problem)
 		out.costs = addOnce(out.costs, separateProblem+loss.lossOnceStarted())
 		d.cause, d.details = "", nil

@@ -110,7 +110,7 @@ func (out *solution) allNotes() []note {
 
 // isPreemptedByEviction reports whether a step accepts a risk to pods that another step of the plan takes off the node.
 func (t *trial) isPreemptedByEviction(st step) bool {
-	return st.letsLossHappen && isReadmission(st.Problem) && len(t.prepared.withoutEvicted(st.Pods)) == 0
+	return st.mayLetLossHappen() && isReadmission(st.Problem) && len(t.prepared.withoutEvicted(st.Pods)) == 0
 }
 
 // isProven reports whether the simulation shows all that the complete plan t does: every step is verified, nothing is
