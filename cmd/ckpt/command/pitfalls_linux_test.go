@@ -21,10 +21,10 @@ func hybridNode(t *testing.T, reserved string) *podNode {
 func TestPodOnAPartlyReservedCore(t *testing.T) {
 	n := hybridNode(t, "3")
 	for _, command := range []string{"verify", "fix --yes"} {
-		says(t, command+n.flags(), exitBad, "prod/db has the reserved CPU 3", splitCoreCause, `set reservedSystemCPUs: "4"`)
+		says(t, command+n.flags(), exitBad, "prod/db has the reserved CPU 3", splitCoreCause, `set reservedSystemCPUs: "0-1"`)
 		saysNot(t, command+n.flags(), "undo")
 	}
-	says(t, "verify"+hybridNode(t, "4").flags(), exitGood)
+	says(t, "verify"+hybridNode(t, "0-1").flags(), exitGood)
 
 	n.Config["cpuManagerPolicyOptions"] = map[string]string{"strict-cpu-reservation": "true"}
 	says(t, "verify"+n.flags(), exitBad, "will not start: prod/db has the reserved CPU 3", "reserve whole cores", "ckpt fix")
@@ -38,6 +38,15 @@ func TestPodOnAPartlyReservedCore(t *testing.T) {
 	says(t, "verify"+n.flags(), exitBad, splitCoreCause, "correct topologyManagerPolicy", "reserve whole cores")
 }
 
+func TestFullHybridNodeGetsASmallCore(t *testing.T) {
+	n := hybridNode(t, "3")
+	pods := n.pods()
+	pods[webUID] = podNeeds{extended: map[string]string{"cpu": "13"}} // prod/db has the other two allocatable CPUs
+	n.Encode(fakenode.AllocatedFile, n.statesWith(pods)[fakenode.AllocatedFile])
+	says(t, "verify"+n.flags(), exitBad, `reserve whole cores: in /var/lib/kubelet/config.yaml set reservedSystemCPUs: "4"`)
+	saysNot(t, "verify"+n.flags(), "make room")
+}
+
 func TestRepairOfAPartlyReservedCoreAfterABoot(t *testing.T) {
 	n := hybridNode(t, "3")
 	maps.DeleteFunc(n.Others, func(name, _ string) bool {
@@ -45,7 +54,7 @@ func TestRepairOfAPartlyReservedCoreAfterABoot(t *testing.T) {
 	})
 	n.Others["sys/fs/cgroup/cgroup.controllers"], n.Others["sys/fs/cgroup/cgroup.procs"] = "cpuset cpu memory pids\n", "1\n"
 	n.Others["proc/uptime"] = "0.0 0.0\n"
-	saysInOrder(t, "verify"+n.flags(), splitCoreCause, `set reservedSystemCPUs: "4"`)
+	saysInOrder(t, "verify"+n.flags(), splitCoreCause, `set reservedSystemCPUs: "0-1"`)
 	for _, fix := range []string{"fix --yes", "fix --boot"} {
 		says(t, fix+n.flags(), exitGood, splitCoreCause, "fail at its next start", "reserve whole cores", "Done: wrote")
 	}
@@ -74,7 +83,7 @@ func TestWarningBeforeAReservedCoreIsAssigned(t *testing.T) {
 	for _, format := range []string{"", " -o json"} {
 		says(t, fits+split+format, exitGood, "the pod would get the reserved CPU 1, so the kubelet's next start would fail")
 	}
-	says(t, "verify --set reservedSystemCPUs=1"+whole, exitGood, "may give the reserved CPU 1 to a pod", `reservedSystemCPUs "4"`)
+	says(t, "verify --set reservedSystemCPUs=1"+whole, exitGood, "may give the reserved CPU 1 to a pod", `reservedSystemCPUs "0-1"`)
 	for _, line := range []string{"verify" + split, fits + whole, "explain --fits cpu=1,memory=1Gi" + split} {
 		says(t, line, exitGood)
 		saysNot(t, line, "whole cores")

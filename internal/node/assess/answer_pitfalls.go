@@ -58,7 +58,7 @@ func (an answerer) reservedCPUWarning(containers []admission.Placement) string {
 
 func (an answerer) adviceOnSplitCores() string {
 	advice := "To prevent that, reserve whole cores"
-	if cores := wholeCoresOfSize(an.Node, unassignedCPUs(an.Node), len(an.reservedCPUs())); !cores.IsEmpty() && !an.hasReservedCgroup() {
+	if cores := wholeCores(an.Node, unassignedCPUs(an.Node), len(an.reservedCPUs())); !cores.IsEmpty() && !an.hasReservedCgroup() {
 		advice += ", for example with reservedSystemCPUs " + strconv.Quote(cores.String())
 	}
 	return advice + ". Run ckpt verify after that edit, before you restart the kubelet"

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"slices"
 	"strconv"
 
 	"k8s.io/utils/cpuset"
@@ -80,7 +81,9 @@ func (ch splitCoreCheck) candidates(p problem.Problem) (all []candidate) {
 		return ch.standardCandidates(p, ch.edit.smallerReservations(len(p.CPUs))...)
 	}
 	count, free := len(ch.reservedCPUs()), unassignedCPUs(ch.Node)
-	for _, cores := range []cpuset.CPUSet{wholeCoresOfSize(ch.Node, free, count), wholeCores(ch.Node, free, count)} {
+	// A single small core leaves an odd number of them, so pods split a large core later. But a full node may have room for no more.
+	choices := []cpuset.CPUSet{wholeCores(ch.Node, free, count), wholeCoresOfSize(ch.Node, free, count)}
+	for _, cores := range slices.CompactFunc(choices, cpuset.CPUSet.Equals) {
 		if cores.IsEmpty() {
 			continue
 		}
@@ -91,7 +94,8 @@ func (ch splitCoreCheck) candidates(p problem.Problem) (all []candidate) {
 		}
 		all = append(all, c)
 	}
-	others := ch.edit.reservedCPUEdits(cpuset.New(), count)
+	isOffered := func(c candidate) bool { return slices.ContainsFunc(choices, cpulist.Set(c.actions[0].Value).Equals) }
+	others := slices.DeleteFunc(ch.edit.reservedCPUEdits(cpuset.New(), count), isOffered)
 	for i := range others {
 		others[i].note = "the fault can return unless you reserve whole cores, so do that once enough cores are free"
 	}
