@@ -172,11 +172,9 @@ func (l *Layout) LacksExtraArgs() bool { return l.IsTalos() && len(l.Omitted) > 
 const PassExtraArgs = "look up the kubelet's extraArgs in the machine configuration, " +
 	"and add them to each ckpt command as --kubelet-flags='--NAME=VALUE' (or --kubelet-flags='' if there are none)"
 
-// RepairOnTalos says how to repair a file on Talos that the running kubelet will refuse at its next start.
-const RepairOnTalos = "keep ckpt's pod running, and let a loop in it repeat ckpt fix. " +
-	"The loop is needed because kubectl exec does not work while the kubelet is down. " +
-	"Add --yes, --kubelet RELEASE, and the kubelet's extraArgs as --kubelet-flags; try that command with --dry-run first. " +
-	"Then run talosctl service kubelet restart, so that the loop repairs the files while the kubelet fails"
+// RepairOnTalos says how to repair a file on Talos that the kubelet refuses.
+const RepairOnTalos = "From Talos 1.13 on, talosctl debug can run ckpt fix while the kubelet is down. " +
+	"Before you change or restart the kubelet, read \"Repair a file on Talos\" in ckpt's docs/distributions.md"
 
 // UsesKubeadm reports whether the kubelet gets arguments from one of kubeadm's files.
 func (l *Layout) UsesKubeadm() bool {

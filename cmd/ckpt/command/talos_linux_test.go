@@ -149,7 +149,7 @@ func TestFixRepairsWhatTalosKeeps(t *testing.T) {
 }
 
 func TestRebootOnlyIfTalosDeletesTheFiles(t *testing.T) {
-	const reboot, restart = "drain and reboot", "let a loop in it repeat ckpt fix"
+	const reboot, restart = "drain and reboot", "talosctl debug"
 	for name, c := range effort.FewOf(2, map[string]struct {
 		release string
 		change  func(*fakenode.Node)
@@ -176,7 +176,7 @@ func TestRebootOnlyIfTalosDeletesTheFiles(t *testing.T) {
 	}
 }
 
-// The manual tells the operator to repeat this command until it succeeds.
+// Before Talos 1.13, the manual tells the operator to repeat this command in a loop.
 func TestLoopOnTalosEndsWithTheRepair(t *testing.T) {
 	const fix = "fix --yes --kubelet 1.37 --kubelet-flags= --root "
 	corrupt := func(n *fakenode.Node) { n.ReplaceText(fakenode.CPUFile, "worker", "workes") }
@@ -190,6 +190,16 @@ func TestLoopOnTalosEndsWithTheRepair(t *testing.T) {
 		for _, isGone := range []bool{false, true} {
 			says(t, fix+talosNode{release: release, change: corrupt, isGone: isGone}.write(t), exitGood, "Done: wrote cpu_manager_state")
 		}
+	}
+}
+
+// The manual holds the kubelet back with an unknown flag. Its container then exists only for a moment at each start.
+func TestRepairWhileTalosKubeletIsHeldBack(t *testing.T) {
+	for _, isGone := range []bool{false, true} {
+		root := talosNode{release: oldTalos, change: emptyCPUFile, isGone: isGone, flags: map[string]string{"--hold-for-repair": "true"}}.write(t)
+		flags := " --kubelet=1.37 --kubelet-flags= --root=" + root
+		says(t, "fix --yes"+flags, exitGood, "Done: wrote cpu_manager_state")
+		says(t, "verify"+flags, exitGood)
 	}
 }
 

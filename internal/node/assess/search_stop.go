@@ -78,8 +78,7 @@ func (t *trial) firstRiskyStart(actions []Action) int {
 // state files with them, and restarts even a working kubelet.
 func (out *solution) addNotesForTalos(t *trial) {
 	if t.search.node.Node.Kubelet.Running && slices.ContainsFunc(out.actions, func(a Action) bool { return a.phase() == repairing }) {
-		out.addNote("ckpt fix does not write beside a running kubelet, and Talos cannot stop its kubelet. " +
-			"If the kubelet still runs at that step, " + repairBesideTalosKubelet(t.prepared))
+		out.addNote("ckpt fix does not write beside a running kubelet, and Talos cannot stop its kubelet. " + repairBesideTalosKubelet(t.prepared))
 	}
 	for _, when := range []phase{reviving, editing} {
 		isEdit := func(a Action) bool {
@@ -97,7 +96,7 @@ func (out *solution) addNotesForTalos(t *trial) {
 }
 
 // repairBesideTalosKubelet says how to get good state files on Talos while the kubelet runs. A reboot must not leave a file that stops
-// the kubelet, because nothing could then start ckpt's pod.
+// the kubelet, because no pod could then start.
 func repairBesideTalosKubelet(ch checker) string {
 	n := ch.Node
 	survivesReboot := func(p problem.Problem) bool {
@@ -105,15 +104,16 @@ func repairBesideTalosKubelet(ch checker) string {
 		mayBeOverlooked := json.Valid(n.Files[p.File]) && n.Verdict(p.File).State != kubelet.StateOK
 		return p.Stops && (mayBeOverlooked || talosDeletionReason(n, &n.Input, deletionOf(n, p.File)) == "")
 	}
+	const ifRunning = "If the kubelet still runs at that step, "
 	switch {
 	case n.Only != "":
-		return "run ckpt verify without --only, because the safe steps depend on all files"
+		return "First run ckpt verify without --only, because the safe steps depend on all files"
 	case !ch.stops():
-		return "drain the node and run talosctl service kubelet restart instead. Then check the node again, and uncordon it"
+		return ifRunning + "drain the node and run talosctl service kubelet restart instead. Then check the node again, and uncordon it"
 	case slices.ContainsFunc(ch.problems(), survivesReboot):
 		return node.RepairOnTalos
 	}
-	return "drain and reboot the node instead, and then check it again"
+	return ifRunning + "drain and reboot the node instead, and then check it again"
 }
 
 // mayRestartByItself reports whether the node's own kubelet may be failing, in a unit that starts it again and again.
