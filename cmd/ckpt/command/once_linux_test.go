@@ -62,7 +62,11 @@ func TestUndoneChangeLeadsToItsOwnSteps(t *testing.T) {
 	}) {
 		t.Run(setting, func(t *testing.T) {
 			serviceNode(t, "failed failed", change)
-			says(t, "verify --root host", exitBad, "undo the change: in ", "safely afterwards: sudo ckpt verify --root host --set "+setting+"\n")
+			step := "undo the change: in "
+			if setting == "reservedSystemCPUs=0-3" { // no file records the old value
+				step = "reserve CPUs that no pod uses: in "
+			}
+			says(t, "verify --root host", exitBad, step, "safely afterwards: sudo ckpt verify --root host --set "+setting+"\n")
 			saysNot(t, "verify --root host", "drain")
 		})
 		t.Run(setting+" undone", func(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 
 	"k8s.io/utils/cpuset"
 
-	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -17,7 +16,7 @@ type reservedCPUConflictCheck struct{ baseCheck }
 // describe words how the reserved CPUs conflict with cpu_manager_state. If the kubelet picks them
 // itself, and now picks some that are assigned to pods, the cause names its earlier pick.
 func (ch reservedCPUConflictCheck) describe(p problem.Problem) Problem {
-	d := Problem{headline: reservedCPUsHeadline(ch.Node, p)}
+	d := Problem{headline: ch.headline(p), machineIsUnchanged: p.Cause == problem.CPUsReserved}
 	if earlierPick := earlierPickOf(p); earlierPick != "" && len(p.Pods) > 0 {
 		d.cause = "reservedSystemCPUs is not set, so each release picks its own reserved CPUs, and the last one probably picked " + earlierPick
 		d.causeIsGeneral = true
@@ -38,7 +37,7 @@ func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 	if ch.asksAbout(cpuReservationFields...) {
 		return ch.standardCandidates(p)
 	}
-	reserved := cpulist.Set(p.Is)
+	reserved := cpuset.New(ch.reservedCPUs()...)
 	notShared := p.CPUs                // the reserved CPUs that the file's shared pool lacks
 	operatorChoseCPUs := p.Field != "" // with reservedSystemCPUs; otherwise the kubelet picks them
 	var edits []candidate
@@ -53,8 +52,16 @@ func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 		edits = ch.edit.reservedCPUEdits(cpuset.New(), reserved.Size())
 	}
 	if operatorChoseCPUs && len(notShared) > 0 {
-		for i := range edits {
-			edits[i] = ch.command.undoing(p.Field+"="+p.Is, edits[i].actions...)
+		change := p.Field + "=" + reserved.String()
+		oldValue := ch.edit.strictlyReservedCPUs().String() // only a strict reservation shows in the file
+		for i, c := range edits {
+			switch set := c.actions[0]; {
+			case set.Value == oldValue:
+				edits[i] = ch.command.undoing(change, set)
+			case set.Field == p.Field:
+				set.Text = "reserve CPUs that no pod uses: " + set.Text
+				edits[i] = changing(set).noting(ch.command.noteOnSafeChange(change))
+			}
 		}
 	}
 	return ch.standardCandidates(p, edits...)
@@ -68,22 +75,22 @@ func isNewPickOfFreeCPUs(p problem.Problem) bool {
 	return pickChanged && !heldByPods
 }
 
-// reservedCPUsHeadline says in one clause how the reserved CPUs conflict with cpu_manager_state. p.Is are all reserved
-// CPUs, and p.CPUs those of them that the file's shared pool lacks.
-func reservedCPUsHeadline(snap *node.Snapshot, p problem.Problem) string {
-	count := cpulist.Set(p.Is).Size()
-	reserved, notShared := words.CPUs(p.Is), cpusPhrase(p.CPUs)
-	podsUse := podsPhrase(snap, p.Pods) + words.Plural(len(p.Pods), " uses", " use")
+// headline says in one clause how the reserved CPUs conflict with cpu_manager_state. p.CPUs are the reserved CPUs that the
+// file's shared pool lacks.
+func (ch reservedCPUConflictCheck) headline(p problem.Problem) string {
+	list := ch.reservedCPUs().String()
+	reserved, notShared := words.CPUs(list), cpusPhrase(p.CPUs)
+	podsUse := podsPhrase(ch.Node, p.Pods) + words.Plural(len(p.Pods), " uses", " use")
 	switch {
 	case isNewPickOfFreeCPUs(p):
 		return fmt.Sprintf("this release reserves %s, not %s as before", reserved, earlierPickOf(p))
 	case len(p.CPUs) == 0: // the shared pool has all reserved CPUs, so strict-cpu-reservation was turned on
-		return fmt.Sprintf("%s %s now strictly reserved, but still in the shared pool of %s", reserved, words.Plural(count, "is", "are"), p.File)
+		return fmt.Sprintf("%s now strictly reserved, but still in the shared pool of %s", words.CPUsAre(list), p.File)
 	case len(p.Pods) == 0:
 		return fmt.Sprintf("%s would be reserved, but %s not in the shared pool of %s",
 			notShared, words.Plural(len(p.CPUs), "is", "are"), p.File)
 	case p.Field != "": // the operator has chosen the CPUs with this field
-		return fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Is, notShared, podsUse)
+		return fmt.Sprintf("%s %s includes %s, which %s", p.Field, list, notShared, podsUse)
 	}
 	return fmt.Sprintf("this kubelet would reserve %s, which %s", notShared, podsUse)
 }

@@ -67,6 +67,7 @@ func (ch checker) checks() []checkRow {
 			causes: []problem.Cause{podsReturn}},
 		{check: badFileCheck{base}, findings: rows{finding.FileRefused, finding.DevicesIgnored, finding.StateIgnored}},
 		{check: policyChangeCheck{base}, findings: rows{finding.PolicyChanged}},
+		{check: reservedCPUConflictCheck{base}, findings: rows{finding.CPUsChanged}, causes: []problem.Cause{problem.CPUsReserved}},
 		{check: changedCPUsCheck{base}, findings: rows{finding.CPUsChanged}},
 		{check: reservedCPUConflictCheck{base}, findings: rows{finding.ReservedCPUs}},
 		{check: changedMemoryCheck{base}, findings: rows{finding.MemoryChanged, finding.ReservedMemory, finding.SumsDiffer}},

@@ -36,11 +36,11 @@ func TestFailingUnitIsStoppedOnlyIfItMayRestart(t *testing.T) {
 	twoFaults := []treeChange{containersRun, podCPUsReserved, deleted(fakenode.MemoryFile)}
 	wantAdvice(t, map[string]adviceCase{
 		"a crash loop": {tree: twoFaults, facts: []factChange{serviceHasFailed},
-			want: []string{stop, "fix: undo the change", "ckpt fix", "start the kubelet", "steps of reserved-cpus-changed: on the node: sudo systemctl stop"}},
+			want: []string{stop, "fix: reserve CPUs that no pod uses", "ckpt fix", "start the kubelet", "steps of reserved-cpus-changed: on the node: sudo systemctl stop"}},
 		"stopped already": {tree: twoFaults, facts: []factChange{serviceHasFailed, func(n *node.Snapshot) { n.Kubelet.Stopped = true }},
-			want: []string{"fix: undo the change", "ckpt fix"}, omits: []string{stop}},
+			want: []string{"fix: reserve CPUs that no pod uses", "ckpt fix"}, omits: []string{stop}},
 		"Talos cannot stop it": {tree: twoFaults, facts: []factChange{serviceHasFailed, func(n *node.Snapshot) { n.Distribution = "Talos" }},
-			want: []string{"fix: undo the change", "ckpt fix"}, omits: []string{stop}},
+			want: []string{"fix: reserve CPUs that no pod uses", "ckpt fix"}, omits: []string{stop}},
 		"a repair before a drain": {tree: []treeChange{ofRelease136, containersRun, emptied(fakenode.DeviceFile), lessKubeReserved},
 			facts: []factChange{serviceHasFailed}, owner: "ReplicaSet", Options: asking("maxPods=2"),
 			want: []string{stop, "set memory: 1948Mi", "ckpt fix", "start the kubelet", "kubectl drain", "set maxPods: 2", "kubectl uncordon"}},

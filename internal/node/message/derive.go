@@ -87,7 +87,7 @@ func deriveCPUDifference(v Values) {
 		parts = append(parts, "lacks "+words.CPUs(unrecorded.String()))
 	}
 	if gone := recorded.Difference(online); !gone.IsEmpty() {
-		parts = append(parts, "has "+words.CPUs(gone.String())+", which the machine no longer has")
+		parts = append(parts, "has "+words.CPUs(gone.String())+", which the kubelet can no longer give to pods")
 	}
 	v["difference"] = " (it " + words.And(parts...) + ")"
 }

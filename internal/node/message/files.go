@@ -75,7 +75,8 @@ var changedMachine = Topic{Title: "The machine has changed", Effect: Stops, Entr
 	Texts: []Text{CPUsDiffer},
 	Short: []Text{"current set of available CPUs"},
 	Says:  "cpu_manager_state does not match the machine's CPUs{difference}",
-	Cause: "possibly CPUs were added, removed or turned off, the option strict-cpu-reservation was changed, or the file lost an assignment",
+	Cause: "possibly CPUs were added, removed or turned off, strict-cpu-reservation or its reserved CPUs were changed, " +
+		"or the file lost an assignment",
 	Codes: codes(finding.CPUsChanged, finding.ReservedCPUs, finding.Interrupted), Derive: deriveCPUDifference,
 }, {
 	ID: "memory-amounts-changed",

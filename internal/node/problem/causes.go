@@ -230,14 +230,14 @@ func (f *finder) wereSharedBeforeFix(cpus cpulist.List) bool {
 // addUnexpectedCPUDetails completes p, a problem in which cpu_manager_state has CPUs that the kubelet does not expect there.
 // The Cause says whether those CPUs are strictly reserved, offline or gone.
 func (f *finder) addUnexpectedCPUDetails(p *Problem, unexpected cpulist.List) {
-	p.CPUs = unexpected
-	allOnline := len(unexpected.Minus(f.input.Machine.Online())) == 0
-	if allOnline { // the kubelet expects every online CPU, unless it is strictly reserved
+	absent := unexpected.Minus(f.input.Machine.Online())
+	if len(absent) == 0 { // the kubelet expects every online CPU, unless it is strictly reserved
 		p.Cause = CPUsReserved
+		f.addReservedCPUDetails(p, nil /* shared */, unexpected)
 		return
 	}
-	p.Pods = holdersOfCPUs(f.holdersIn(startup.CPUManagerState), unexpected)
-	if f.allOffline(unexpected) {
+	p.CPUs, p.Pods = absent, holdersOfCPUs(f.holdersIn(startup.CPUManagerState), absent)
+	if f.allOffline(absent) {
 		p.Cause = CPUsOffline
 	} else {
 		p.Cause = CPUsGone

@@ -32,6 +32,13 @@ adapt-reserved-cpu:
 - config: {reservedSystemCPUs: '7'}
 - ckpt: fix
 
+# The larger reservation includes a CPU of a pod. The third step follows ckpt's advice.
+strict-reservation-enlarged:
+- config: {cpuManagerPolicyOptions: {strict-cpu-reservation: 'true'}}
+  ckpt: fix
+- config: {reservedSystemCPUs: '0-1'}
+- config: {reservedSystemCPUs: '0'}
+
 kubelet-runs:
 - edit: {device-plugins/kubelet_internal_checkpoint: {'$': '}'}}
   beside: fix --yes --kubelet 1.37
