@@ -1,6 +1,7 @@
 package command
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -57,5 +58,14 @@ func TestStrictlyReservedCPUsOfAPodAreNotGone(t *testing.T) {
 				saysNot(t, verify, wrong)
 			}
 		})
+	}
+}
+
+// A real kubelet 1.34 logged this after its strict reservation grew from 0 to 0-1.
+func TestLogDoesNotShowThatCPUsAreGone(t *testing.T) {
+	const log = `start cpu manager error: current set of available CPUs "2-7" doesn't match with CPUs in state "1-7"`
+	_, said := runWithInput(log, "explain", "--root", t.TempDir(), "-")
+	if !strings.Contains(said, "CPU 1, which the kubelet can no longer give to pods") || !strings.Contains(said, "reserved CPUs were changed") {
+		t.Errorf("explain says\n%swant the reservation as a possible cause", said)
 	}
 }

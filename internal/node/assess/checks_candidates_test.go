@@ -90,3 +90,21 @@ func TestEmptyStatusIsWaitedOut(t *testing.T) {
 		t.Errorf("the steps are %q, want only to wait", steps)
 	}
 }
+
+func TestNoReservationIsProposedTwice(t *testing.T) {
+	for _, reserved := range []string{"3", "3,15"} {
+		ch := checkedNode{tree: func(n *fakenode.Node) {
+			n.StartContainers()
+			n.SMTBelow, n.Config["reservedSystemCPUs"] = 4, reserved
+		}}.assess(t).mainChecker()
+		var values []string
+		for _, c := range (splitCoreCheck{baseCheck{ch}}).candidates(ch.harmfulProblems()[0]) {
+			if edit := c.actions[0]; edit.Field == "reservedSystemCPUs" {
+				values = append(values, edit.Value)
+			}
+		}
+		if len(values) == 0 || len(addOnce(nil, values...)) != len(values) {
+			t.Errorf("with the CPUs %s reserved, got %q, want some values, each once", reserved, values)
+		}
+	}
+}
