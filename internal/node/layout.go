@@ -173,7 +173,7 @@ const PassExtraArgs = "look up the kubelet's extraArgs in the machine configurat
 	"and add them to each ckpt command as --kubelet-flags='--NAME=VALUE' (or --kubelet-flags='' if there are none)"
 
 // RepairOnTalos says how to repair a file on Talos that the kubelet refuses.
-const RepairOnTalos = "From Talos 1.13 on, talosctl debug can run ckpt fix while the kubelet is down. " +
+const RepairOnTalos = "From Talos 1.13 on, talosctl debug runs ckpt without a kubelet. " +
 	"Before you change or restart the kubelet, read \"Repair a file on Talos\" in ckpt's docs/distributions.md"
 
 // UsesKubeadm reports whether the kubelet gets arguments from one of kubeadm's files.
