@@ -45,6 +45,10 @@ func TestFullHybridNodeGetsASmallCore(t *testing.T) {
 	n.Encode(fakenode.AllocatedFile, n.statesWith(pods)[fakenode.AllocatedFile])
 	says(t, "verify"+n.flags(), exitBad, `reserve whole cores: in /var/lib/kubelet/config.yaml set reservedSystemCPUs: "4"`)
 	saysNot(t, "verify"+n.flags(), "make room")
+
+	reboot(n.Node) // it is now unknown whether all pods return
+	says(t, "verify"+n.flags(), exitBad, `set reservedSystemCPUs: "4"`)
+	says(t, "fix --dry-run"+n.flags(), exitBad, `for example with reservedSystemCPUs "4"`)
 }
 
 func TestRepairOfAPartlyReservedCoreAfterABoot(t *testing.T) {

@@ -61,6 +61,17 @@ func TestStrictlyReservedCPUsOfAPodAreNotGone(t *testing.T) {
 	}
 }
 
+func TestAdvisedStepsAreNoCauseOfAStrictConflict(t *testing.T) {
+	working := strictNode(t, "0-1")
+	working.kubeletRuns = true
+	turnedOn := strictNode(t, "2-3")
+	turnedOn.EditCPUState(func(s *kubelet.CPUState) { s.DefaultCPUSet = "0-1,4-15" })
+	for _, flags := range []string{working.flags() + " --set reservedSystemCPUs=0-3", turnedOn.flags()} {
+		says(t, "verify"+flags, exitBad, "CPUs 2-3, which prod/db uses")
+		saysNot(t, "verify"+flags, "shared pool")
+	}
+}
+
 // A real kubelet 1.34 logged this after its strict reservation grew from 0 to 0-1.
 func TestLogDoesNotShowThatCPUsAreGone(t *testing.T) {
 	const log = `start cpu manager error: current set of available CPUs "2-7" doesn't match with CPUs in state "1-7"`

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	makeRoom     = "make room for the pods: "
+	makeRoom     = "make room for the pods: " // tools/cluster finds the step by these words
 	guardedStart = "unless the answer is bad (exit code 1), start the kubelet"
 )
 

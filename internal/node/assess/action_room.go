@@ -7,7 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 )
 
-const noteWithoutRoom = "if you cannot make room, the answer stays bad. You can start the kubelet anyway, and accept that it may reject pods"
+const noteWithoutRoom = "if you cannot make room, the answer stays bad. You can take the other steps anyway, but the kubelet may then reject pods"
 
 // makeRoom returns the edit that leaves more of a resource to pods, and the fields that it names. Only the operator knows what the
 // system needs, so the edit has no value and cannot be simulated.

@@ -58,8 +58,8 @@ func (an answerer) reservedCPUWarning(containers []admission.Placement) string {
 
 func (an answerer) adviceOnSplitCores() string {
 	advice := "To prevent that, reserve whole cores"
-	if cores := wholeCores(an.Node, unassignedCPUs(an.Node), len(an.reservedCPUs())); !cores.IsEmpty() && !an.hasReservedCgroup() {
-		advice += ", for example with reservedSystemCPUs " + strconv.Quote(cores.String())
+	if cores := an.coresToReserve(); len(cores) > 0 && !an.hasReservedCgroup() {
+		advice += ", for example with reservedSystemCPUs " + strconv.Quote(cores[0].String())
 	}
 	return advice + ". Run ckpt verify after that edit, before you restart the kubelet"
 }

@@ -258,24 +258,25 @@ func (ch readmissionCheck) takeTheRisk(p problem.Problem) candidate {
 func (ch readmissionCheck) candidatesForFullNode(p problem.Problem) []candidate {
 	all := ch.evict.candidates(p.Pods)
 	var edits []Action
+	var fields []string
 	for _, resource := range ch.simulateAdmission().Withheld {
-		if edit, fields := ch.edit.makeRoom(string(resource)); !ch.asksAbout(fields...) {
-			edits = append(edits, edit)
-		}
+		edit, named := ch.edit.makeRoom(string(resource))
+		edits, fields = append(edits, edit), append(fields, named...)
 	}
 	hasStaticPod := slices.ContainsFunc(p.Pods, func(h startup.Holder) bool { return ch.pods().Pod(h.Pod).IsStatic() })
-	if edits != nil {
-		// There may be no room to spare, so this counts as a loss. At a lower price, the search would choose edits that overfill the node.
-		// A static pod cannot move to another node, so making room is its only solution.
+	if edits != nil && !ch.asksAbout(fields...) {
+		// This counts as a loss, or the search would choose other edits that overfill the node. A static pod is the exception, because
+		// it cannot move to another node. For that pod, making room must be cheaper than any loss.
 		steps := append(edits, ch.startDespite(p)...)
 		return append(all, candidate{actions: steps, note: noteWithoutRoom, loses: !hasStaticPod, concedes: true})
 	}
-	const makeRoom = "lower the reservations, or raise the limit on pods"
+	// The machine is too small for all pods, or the user asks about the setting that takes the room.
+	const advice = "lower the reservations, or raise the limit on pods"
 	if hasStaticPod {
-		all = append(all, givingUp(Action{Kind: Manual, Text: "leave room for the static pods: " + makeRoom}))
+		all = append(all, givingUp(Action{Kind: Manual, Text: "leave room for the static pods: " + advice}))
 	}
 	for _, loss := range ch.lossCandidates(p) {
-		all = append(all, loss.noting("to keep more pods, first "+makeRoom))
+		all = append(all, loss.noting("to keep more pods, first "+advice))
 	}
 	return all
 }

@@ -7,6 +7,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
@@ -80,13 +81,8 @@ func (ch splitCoreCheck) candidates(p problem.Problem) (all []candidate) {
 	if ch.hasReservedCgroup() { // reservedSystemCPUs is not allowed
 		return ch.standardCandidates(p, ch.edit.smallerReservations(len(p.CPUs))...)
 	}
-	count, free := len(ch.reservedCPUs()), unassignedCPUs(ch.Node)
-	// A single small core leaves an odd number of them, so pods split a large core later. But a full node may have room for no more.
-	choices := []cpuset.CPUSet{wholeCores(ch.Node, free, count), wholeCoresOfSize(ch.Node, free, count)}
-	for _, cores := range slices.CompactFunc(choices, cpuset.CPUSet.Equals) {
-		if cores.IsEmpty() {
-			continue
-		}
+	choices := ch.coresToReserve()
+	for _, cores := range choices {
 		c := changing(ch.edit.set("reservedSystemCPUs", strconv.Quote(cores.String())))
 		c.actions[0].Text = "reserve whole cores: " + c.actions[0].Text
 		if ch.fixesWithoutLoss(p) { // ckpt fix refuses a repair that is not advised, and the kubelet would stay down
@@ -95,9 +91,32 @@ func (ch splitCoreCheck) candidates(p problem.Problem) (all []candidate) {
 		all = append(all, c)
 	}
 	isOffered := func(c candidate) bool { return slices.ContainsFunc(choices, cpulist.Set(c.actions[0].Value).Equals) }
-	others := slices.DeleteFunc(ch.edit.reservedCPUEdits(cpuset.New(), count), isOffered)
+	others := slices.DeleteFunc(ch.edit.reservedCPUEdits(cpuset.New(), len(ch.reservedCPUs())), isOffered)
 	for i := range others {
 		others[i].note = "the fault can return unless you reserve whole cores, so do that once enough cores are free"
 	}
 	return append(all, ch.standardCandidates(p, others...)...)
+}
+
+// coresToReserve returns the reservations of whole cores that can replace the present one, the preferred one first. A large core is
+// better, because pods split a large core once a single small one is left. But it takes one more CPU, which a full node cannot spare.
+func (ch checker) coresToReserve() []cpuset.CPUSet {
+	count, free := len(ch.reservedCPUs()), unassignedCPUs(ch.Node)
+	choices := []cpuset.CPUSet{wholeCores(ch.Node, free, count), wholeCoresOfSize(ch.Node, free, count)}
+	choices = slices.DeleteFunc(slices.CompactFunc(choices, cpuset.CPUSet.Equals), cpuset.CPUSet.IsEmpty)
+	if len(choices) == 2 && ch.mayOverfill(choices[0]) && !ch.mayOverfill(choices[1]) {
+		slices.Reverse(choices)
+	}
+	return choices
+}
+
+// mayOverfill reports whether the pods may not fit once these CPUs are reserved. Unlike the search, it also counts a doubt, as after a boot.
+func (ch checker) mayOverfill(reserved cpuset.CPUSet) bool {
+	after := afterActions(ch.Scenario, []Action{ch.edit.setText("reservedSystemCPUs", reserved.String())})
+	if after == nil {
+		return false
+	}
+	outcome := after.simulateAdmission()
+	isAboutRequests := func(doubt admission.UnknownOutcome) bool { return doubt.OfRequests }
+	return slices.Contains(outcome.Withheld, "cpu") || slices.ContainsFunc(outcome.Unknown, isAboutRequests)
 }

@@ -265,7 +265,7 @@ func (t *trial) stillOpen(all []obstacle, proofs ...proof) []obstacle {
 // core, and /sys does not say to which core an offline CPU belongs.
 func (t *trial) isUnknowable(o obstacle) bool {
 	// Such a conflict has a Field only if the operator has chosen the CPUs, with reservedSystemCPUs.
-	if !isAboutReservedCPUs(o.Problem) || o.Field != "" {
+	if o.Code != finding.ReservedCPUs.Code || o.Field != "" {
 		return false
 	}
 	return slices.ContainsFunc(t.actions(), Action.bringsCPUsOnline)

@@ -308,14 +308,12 @@ func (t *trial) wordHiddenStop(d Problem, stopsNow bool) Problem {
 	followsFromOther := slices.ContainsFunc(t.met, func(o obstacle) bool { return d.FollowsFrom(o.Problem) })
 	first := findFirst(t.met, func(o obstacle) bool { return o.Stops && o.File == d.File && slices.Equal(o.CPUs, d.CPUs) })
 	isAboutSameCPUs := len(d.CPUs) > 0 && first != nil && idOf(first.Problem) != idOf(d.Problem)
-	isEarlierSplitCore := func(o obstacle) bool {
-		return idOf(o.Problem) != idOf(d.Problem) && o.at.podsOnSplitCores(o.Problem) != nil
-	}
+	firstConflict := findFirst(t.met, func(o obstacle) bool { return isAboutReservedCPUs(o.Problem) })
 	withoutWording := Problem{Problem: d.Problem}
 	switch {
-	case followsFromOther: // the wording of that other problem explains this one too
+	case followsFromOther && d.Cause != problem.CPUsReserved: // the wording of that other problem explains this one too
 		d = withoutWording
-	case isAboutReservedCPUs(d.Problem) && slices.ContainsFunc(t.met, isEarlierSplitCore): // the plan has moved the reservation
+	case isAboutReservedCPUs(d.Problem) && idOf(firstConflict.Problem) != idOf(d.Problem): // the plan has moved the reservation, or its pods
 		d = withoutWording
 	case stopsNow && isAboutSameCPUs: // after an edit, the kubelet objects to the same CPUs in other words
 		d = withoutWording
