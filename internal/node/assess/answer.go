@@ -121,7 +121,7 @@ func (a *Answer) wordingWithoutActions() Wording {
 }
 
 // OnceStarted returns a copy of the answer for a kubelet that has just been started. If the advice begins with that
-// start, or with a cordon for it, the copy leaves out the start.
+// start, or with a cordon for it, the copy leaves out the start. It also leaves out the advice to make room before the start.
 func (a *Answer) OnceStarted() *Answer {
 	started := *a
 	if slices.ContainsFunc(a.Actions, isMakingRoom) { // it is too late for that, so only the clean-up is left
