@@ -30,6 +30,11 @@ func TestRoomIsMadeInEveryForm(t *testing.T) {
 	}
 }
 
+// Earlier releases print this field for such a node.
+func TestAdviceToMakeRoomKeepsTheFieldSimulated(t *testing.T) {
+	says(t, "verify -o json ../testdata/released/df73a29e/at-risk.tar.gz", exitBad, makeRoom, `"simulated": true`)
+}
+
 // nodeWithDefaults has the kubelet's default settings. Its two pods request 2.1 of 16 CPUs, and 1 of 128 GiB.
 func nodeWithDefaults(t *testing.T) *podNode {
 	n := newPodNode(t, podNeeds{pinned: true})

@@ -58,7 +58,8 @@ func (out *solution) addImpactOfFix(t *trial) (losers []startup.Holder, needsCon
 		}
 		return losers, true
 	}
-	if !t.isVerifiable() { // the simulation does not show the node on which the kubelet would start
+	// In these cases, the simulation does not show the node on which the kubelet would start.
+	if !t.isVerifiable() || slices.ContainsFunc(t.actions(), isMakingRoom) {
 		return nil, false
 	}
 	// The changes take nothing from pods, but starting the kubelet still may.

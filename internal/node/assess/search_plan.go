@@ -89,11 +89,12 @@ func (p plan) hasStepFor(pr problem.Problem, proofs ...proof) bool {
 }
 
 // isVerifiable reports whether the simulation can verify every step of the plan. A step that lets its problem happen and
-// repairs the harm afterwards, such as by restarting the pods, needs no verifying.
+// repairs the harm afterwards, such as by restarting the pods, needs no verifying. Nor does making room: the simulation
+// shows its worst case, in which the operator finds none.
 func (p plan) isVerifiable() bool {
 	for _, st := range p.steps {
 		isUnverified := st.proof() == byTrust
-		if isUnverified && !st.letsLossHappen {
+		if isUnverified && !st.mayLetLossHappen() {
 			return false
 		}
 	}
