@@ -58,8 +58,10 @@ func (an answerer) reservedCPUWarning(containers []admission.Placement) string {
 
 func (an answerer) adviceOnSplitCores() string {
 	advice := "To prevent that, reserve whole cores"
-	if cores := an.coresToReserve(); len(cores) > 0 && !an.hasReservedCgroup() {
-		advice += ", for example with reservedSystemCPUs " + strconv.Quote(cores[0].String())
+	if !an.hasReservedCgroup() {
+		if choices := an.coresToReserve(); len(choices) > 0 {
+			advice += ", for example with reservedSystemCPUs " + strconv.Quote(choices[0].String())
+		}
 	}
 	return advice + ". Run ckpt verify after that edit, before you restart the kubelet"
 }

@@ -260,17 +260,17 @@ func (ch readmissionCheck) candidatesForFullNode(p problem.Problem) []candidate 
 	var edits []Action
 	var fields []string
 	for _, resource := range ch.simulateAdmission().Withheld {
-		edit, named := ch.edit.makeRoom(string(resource))
+		edit, named := ch.edit.makeRoom(resource)
 		edits, fields = append(edits, edit), append(fields, named...)
 	}
 	hasStaticPod := slices.ContainsFunc(p.Pods, func(h startup.Holder) bool { return ch.pods().Pod(h.Pod).IsStatic() })
 	if edits != nil && !ch.asksAbout(fields...) {
-		// This counts as a loss, or the search would choose other edits that overfill the node. A static pod is the exception, because
-		// it cannot move to another node. For that pod, making room must be cheaper than any loss.
+		// Making room has the price of a loss. If it were cheaper, the search would solve other problems by overfilling the node.
+		// It is cheaper only if a static pod is at risk, because that pod cannot move to another node.
 		steps := append(edits, ch.startDespite(p)...)
 		return append(all, candidate{actions: steps, note: noteWithoutRoom, loses: !hasStaticPod, concedes: true})
 	}
-	// The machine is too small for all pods, or the user asks about the setting that takes the room.
+	// The machine is too small for all pods, or the user has chosen one of these fields with --set.
 	const advice = "lower the reservations, or raise the limit on pods"
 	if hasStaticPod {
 		all = append(all, givingUp(Action{Kind: Manual, Text: "leave room for the static pods: " + advice}))
