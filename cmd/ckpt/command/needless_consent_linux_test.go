@@ -27,10 +27,7 @@ func requireRepairWithoutConsent(t *testing.T, flags []string, fixFlags ...strin
 
 func TestPolicyThatAssignsNothingHasNothingToLose(t *testing.T) {
 	for _, files := range effort.Few(1, [][]string{{fakenode.CPUFile}, {fakenode.MemoryFile}, {fakenode.CPUFile, fakenode.MemoryFile}}) {
-		n := newPodNode(t, podNeeds{pinned: true})
-		n.Config = map[string]any{"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"}
-		n.Encode(fakenode.CPUFile, &kubelet.CPUState{PolicyName: "none"})
-		n.Files[fakenode.MemoryFile] = n.Recorded("memory/1.29/created-at-start-None")
+		n := nodeWithDefaults(t)
 		for _, file := range files {
 			n.Files[file] = nil
 		}

@@ -25,6 +25,7 @@ func TestPodOnAPartlyReservedCore(t *testing.T) {
 		saysNot(t, command+n.flags(), "undo")
 	}
 	says(t, "verify"+hybridNode(t, "0-1").flags(), exitGood)
+	says(t, "verify"+hybridNode(t, "4").flags(), exitGood)
 
 	n.Config["cpuManagerPolicyOptions"] = map[string]string{"strict-cpu-reservation": "true"}
 	says(t, "verify"+n.flags(), exitBad, "will not start: prod/db has the reserved CPU 3", "reserve whole cores", "ckpt fix")

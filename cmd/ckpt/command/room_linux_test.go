@@ -30,7 +30,7 @@ func TestRoomIsMadeInEveryForm(t *testing.T) {
 	}
 }
 
-// Earlier releases print this field for such a node.
+// Scripts may rely on this field, and JSON omits it if it is false.
 func TestAdviceToMakeRoomKeepsTheFieldSimulated(t *testing.T) {
 	says(t, "verify -o json ../testdata/released/df73a29e/at-risk.tar.gz", exitBad, makeRoom, `"simulated": true`)
 }
