@@ -172,7 +172,7 @@ func (l *Layout) LacksExtraArgs() bool { return l.IsTalos() && len(l.Omitted) > 
 const PassExtraArgs = "look up the kubelet's extraArgs in the machine configuration, " +
 	"and add them to each ckpt command as --kubelet-flags='--NAME=VALUE' (or --kubelet-flags='' if there are none)"
 
-// RepairOnTalos says how to repair a file on Talos that the kubelet refuses.
+// RepairOnTalos points to the steps for repairing a state file on Talos.
 const RepairOnTalos = "From Talos 1.13 on, talosctl debug runs ckpt without a kubelet. " +
 	"Before you change or restart the kubelet, read \"Repair a file on Talos\" in ckpt's docs/distributions.md"
 

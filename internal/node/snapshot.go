@@ -79,7 +79,7 @@ type Snapshot struct {
 	Exposed string
 	// Notes describe how the node was read.
 	Notes []string
-	// DefaultConfigNote says that the default configuration is assumed, or is empty. Unlike Notes, it is a part of the answer.
+	// DefaultConfigNote is set if ckpt assumes the default configuration. Unlike Notes, ckpt verify shows it without --steps.
 	DefaultConfigNote string
 }
 

@@ -86,8 +86,8 @@ func (a action) makesRoom() bool {
 	return a.Kind == "correct-config" && strings.HasPrefix(a.Text, "make room")
 }
 
-// withoutMakingRoom returns the instructions for an operator who cannot make room, because that step gives no value. As the notes of
-// the answer say, the operator then accepts the loss. The trial still shows whether ckpt has named the right pods.
+// withoutMakingRoom drops the steps that make room, and lets the other steps accept the loss. A program cannot make room, because
+// ckpt does not say which values to set. The trial still shows whether ckpt has named the right pods.
 func withoutMakingRoom(actions []action) []action {
 	if !slices.ContainsFunc(actions, action.makesRoom) {
 		return actions

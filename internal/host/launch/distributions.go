@@ -103,7 +103,7 @@ const (
 func (l *launch) readTalos() {
 	l.Origin = node.FromService
 	l.startsKubelet = true
-	l.ManualStop = "Talos cannot stop its kubelet, so you have to hold it back for the repair. " + node.RepairOnTalos
+	l.ManualStop = "Talos cannot stop its kubelet, so the repair needs extra steps. " + node.RepairOnTalos
 	l.Deleted = talosDeletions(readOSRelease(l.host)["VERSION_ID"])
 	var spec struct{ Process struct{ Args []string } } // a part of the container's OCI spec
 	blob, err := l.host.Read(talosTask + "/config.json")

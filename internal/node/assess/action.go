@@ -75,7 +75,7 @@ type Action struct {
 	isUsersChange bool
 	// isManualEdit is set if an action of the kind Manual edits File.
 	isManualEdit bool
-	// makesRoom is set if the action is an edit without a value that lets more pods fit on the node.
+	// makesRoom is set if the action asks the operator to edit settings so that more pods fit on the node.
 	makesRoom bool
 	// includesStop is set if the instruction begins with a stop of the kubelet.
 	includesStop bool

@@ -41,8 +41,8 @@ func (cmd commands) undoing(setting string, actions ...Action) candidate {
 	return changing(actions...).noting(cmd.noteOnSafeChange(setting))
 }
 
-// noteOnSafeChange is for a change, given as field=value, that the advice replaces. The safe way to make it needs a working kubelet
-// for a drain, so the note only gives the command to ask for that way later.
+// noteOnSafeChange returns a note with the command that shows how to make a change safely. setting is that change, as field=value.
+// The command is for later, because the safe way needs a working kubelet for a drain.
 func (cmd commands) noteOnSafeChange(setting string) string {
 	ask := cmd.verifyAt(atFiles)
 	ask.args += setFlags([]string{setting})

@@ -53,7 +53,7 @@ func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 	}
 	if operatorChoseCPUs && len(notShared) > 0 {
 		change := p.Field + "=" + reserved.String()
-		oldValue := ch.edit.strictlyReservedCPUs().String() // only a strict reservation shows in the file
+		oldValue := ch.edit.strictlyReservedCPUs().String() // the file shows the old value only if the reservation was strict
 		for i, c := range edits {
 			switch set := c.actions[0]; {
 			case set.Value == oldValue:

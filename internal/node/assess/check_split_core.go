@@ -98,8 +98,10 @@ func (ch splitCoreCheck) candidates(p problem.Problem) (all []candidate) {
 	return append(all, ch.standardCandidates(p, others...)...)
 }
 
-// coresToReserve returns the reservations of whole cores that can replace the present one, the preferred one first. A large core is
-// better, because pods split a large core once a single small one is left. But it takes one more CPU, which a full node cannot spare.
+// coresToReserve returns the reservations of whole cores that can replace the present one, the preferred one first.
+//
+// A large core normally comes first. Reserving one small core can leave an odd number of small cores, and the kubelet may then give
+// the same CPU to two pods. But a large core takes one more CPU, so the small core comes first on a full node.
 func (ch checker) coresToReserve() []cpuset.CPUSet {
 	count, free := len(ch.reservedCPUs()), unassignedCPUs(ch.Node)
 	choices := []cpuset.CPUSet{wholeCores(ch.Node, free, count), wholeCoresOfSize(ch.Node, free, count)}
@@ -110,7 +112,8 @@ func (ch checker) coresToReserve() []cpuset.CPUSet {
 	return choices
 }
 
-// mayOverfill reports whether the pods may not fit once these CPUs are reserved. Unlike the search, it also counts a doubt, as after a boot.
+// mayOverfill reports whether the pods may not fit once these CPUs are reserved. That includes an unknown outcome, as after a
+// boot, which the search would accept.
 func (ch checker) mayOverfill(reserved cpuset.CPUSet) bool {
 	after := afterActions(ch.Scenario, []Action{ch.edit.setText("reservedSystemCPUs", reserved.String())})
 	if after == nil {

@@ -313,7 +313,7 @@ func (t *trial) wordHiddenStop(d Problem, stopsNow bool) Problem {
 	switch {
 	case followsFromOther && d.Cause != problem.CPUsReserved: // the wording of that other problem explains this one too
 		d = withoutWording
-	case isAboutReservedCPUs(d.Problem) && idOf(firstConflict.Problem) != idOf(d.Problem): // the plan has moved the reservation, or its pods
+	case isAboutReservedCPUs(d.Problem) && idOf(firstConflict.Problem) != idOf(d.Problem): // the steps for the first conflict cause this one
 		d = withoutWording
 	case stopsNow && isAboutSameCPUs: // after an edit, the kubelet objects to the same CPUs in other words
 		d = withoutWording
