@@ -41,7 +41,7 @@ const (
 // Action is one step towards a good outcome.
 type Action struct {
 	Kind Kind `json:"kind"`
-	// Text is the instruction for people, and Run the same as a shell command, if it is one.
+	// Text is the instruction for people. Run is its shell command, if it has one, without any condition that Text states.
 	Text string `json:"text"`
 	Run  string `json:"run,omitempty"`
 	// File is the file to change. Field and Value are a setting as --set takes it.
