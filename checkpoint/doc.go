@@ -58,10 +58,12 @@
 // version is damaged, the previous one is used, unless [Options.NoFallBack] is set. If no version is intact, calls fail with
 // [ErrDamaged], unless [Options.StartEmpty] is set.
 //
-// If the file is intact but contains only versions from a newer release, calls fail with [ErrNewer] and the file is not changed.
-// If it does not fit the program for another reason, they fail with [ErrIncompatible].
+// If the file is intact but contains only versions that the program does not know, calls fail with [ErrNewer] and the file is not
+// changed. If its value does not fit the program's type, they fail with [ErrIncompatible]. A file in another program's format gives
+// ErrIncompatible or ErrDamaged, unless [Options.Import] reads it.
 //
-// Before an Update drops any data, it saves a copy of the file. The first copy and the four newest copies are kept.
+// If the State has reported an [Event] about the file's content, the next Update saves a copy of the file. The first copy and the
+// four newest copies are kept. There is no event and no copy if an up function leaves out a field.
 //
 // # The file
 //

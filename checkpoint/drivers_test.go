@@ -181,6 +181,7 @@ type twoSumsFile struct {
 type summedClaims struct {
 	Checksum checksum.Checksum `json:"checksum"`
 	Claims   uids              `json:"claims"`
+	Phase    string            `json:"phase,omitempty"` // v1 lacks this field
 }
 
 func sumOfJSON(v any) checksum.Checksum {
@@ -205,7 +206,7 @@ func twoSumsDriver(knowsV2 bool) oldDriver {
 			if !knowsV2 || f.V2 == nil {
 				return f.V1.Claims, nil
 			}
-			if f.V2.Checksum != sumOfJSON(summedClaims{Claims: f.V2.Claims}) {
+			if f.V2.Checksum != sumOfJSON(summedClaims{Claims: f.V2.Claims, Phase: f.V2.Phase}) {
 				return nil, fmt.Errorf("v2 is corrupt in %s", file)
 			}
 			return f.V2.Claims, nil
@@ -214,7 +215,7 @@ func twoSumsDriver(knowsV2 bool) oldDriver {
 			f := twoSumsFile{V1: &portedClaims{claims}}
 			f.Checksum = sumOfJSON(f)
 			if knowsV2 {
-				f.V2 = &summedClaims{sumOfJSON(summedClaims{Claims: claims}), claims}
+				f.V2 = &summedClaims{Checksum: sumOfJSON(summedClaims{Claims: claims}), Claims: claims}
 			}
 			return json.Marshal(f)
 		},
@@ -230,6 +231,26 @@ var twoSumsPort = portedDriver[summedClaims]{
 	claims:  func(c summedClaims) uids { return c.Claims },
 }
 
+type thirdClaims struct {
+	Prepared uids
+	Phase    string
+}
+
+// thirdVersionPort adds a version to twoSumsPort, as docs/switch.md describes. Its Export returns only checksum and v1.
+var thirdVersionPort = portedDriver[thirdClaims]{
+	claims: func(c thirdClaims) uids { return c.Prepared },
+	options: checkpoint.Options[thirdClaims]{
+		Version: migrate.Next(twoSumsVersion.Checksummed(), "v3",
+			func(old summedClaims) (thirdClaims, error) { return thirdClaims{old.Claims, old.Phase}, nil },
+			func(now thirdClaims) summedClaims { return summedClaims{Claims: now.Prepared, Phase: now.Phase} }),
+		Import: func(file []byte) (thirdClaims, error) {
+			claims, err := twoSumsDriver(true).decode(file)
+			return thirdClaims{Prepared: claims}, err
+		},
+		Export: func(c thirdClaims) ([]byte, error) { return twoSumsDriver(false).encode(c.Prepared, nil) },
+	},
+}
+
 // adoptions pairs each old driver with its port.
 var adoptions = []struct {
 	name      string
@@ -242,4 +263,6 @@ var adoptions = []struct {
 	{"two checksums", twoSumsDriver(true), twoSumsPort},
 	{"two checksums, two releases back", twoSumsDriver(false), twoSumsPort},
 	{"two checksums, exported", twoSumsDriver(true), portWithExport(twoSumsDriver(true), "v3")},
+	{"two checksums, third version", twoSumsDriver(true), thirdVersionPort},
+	{"two checksums, third version, back to v1", twoSumsDriver(false), thirdVersionPort},
 }

@@ -131,7 +131,8 @@ func (s *State[T]) unreadMembers(f statefile.File, read statefile.Version) []str
 func (s *State[T]) decodeWithoutVersion(f statefile.File, text []byte) (r reading[T], err error) {
 	switch {
 	case len(f.Intact()) > 0:
-		return r, fmt.Errorf("%w: it has version %q, but this program knows only %q; run the newer release again", ErrNewer, f.Intact(), s.options.Version.Names())
+		return r, fmt.Errorf("%w: it has version %q, but this program knows only %q; run the release that wrote the file",
+			ErrNewer, f.Intact(), s.options.Version.Names())
 	case f.Export != nil && f.Export.Intact && s.options.Import != nil && !s.options.NoFallBack:
 		r.value, err = s.importFile(text)
 		if err == nil {

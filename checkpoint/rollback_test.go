@@ -209,6 +209,40 @@ func TestErrorsOfImportThatAreNoDamage(t *testing.T) {
 	}
 }
 
+func TestThirdVersionKeepsWhatOnlyV2Has(t *testing.T) {
+	disk, old := afero.NewMemMapFs(), twoSumsDriver(true)
+	second, err := openOn(disk, twoSumsPort.options)
+	must(t, err)
+	must(t, second.Update(t.Context(), func(c *summedClaims) error {
+		c.Claims, c.Phase = uidsOf("a"), "prepared"
+		return nil
+	}))
+
+	exportsV2 := thirdVersionPort
+	exportsV2.options.Export = func(c thirdClaims) ([]byte, error) { return old.encode(c.Prepared, nil) }
+	if err := exportsV2.update(disk, add("refused")); err == nil || !strings.Contains(err.Error(), "leave the member out of Export") {
+		t.Errorf("an Export with v2 gives %v, want the advice to leave that member out", err)
+	}
+
+	must(t, thirdVersionPort.update(disk, add("b")))
+	must(t, allFind(disk, []driver{old, twoSumsPort, thirdVersionPort}, uidsOf("a", "b")))
+	var file twoSumsFile
+	must(t, json.Unmarshal(fileOn(t, disk), &file))
+	if file.V2 == nil || file.V2.Phase != "prepared" {
+		t.Errorf("want the old program to find the phase in v2 of %s", fileOn(t, disk))
+	}
+}
+
+func TestFileWithOnlyARetiredVersion(t *testing.T) {
+	disk := afero.NewMemMapFs()
+	port := portedDriver[portedClaims]{claims: func(c portedClaims) uids { return c.Claims }}
+	must(t, port.update(disk, add("a")))
+	port.options.Version = migrate.First[portedClaims]("v2")
+	if _, err := port.load(disk); !errors.Is(err, checkpoint.ErrNewer) || !strings.Contains(err.Error(), "run the release that wrote the file") {
+		t.Errorf("got %v, want ErrNewer with the advice to run the release that wrote the file", err)
+	}
+}
+
 func TestExportThatCannotBeWritten(t *testing.T) {
 	for text, want := range map[string]string{
 		`a=gpu-0`: "not a JSON object", `null`: "not a JSON object", `{"V1":{}}`: "another name", `{"checksums":1}`: "is reserved", "": "no export",

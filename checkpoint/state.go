@@ -16,14 +16,15 @@ import (
 )
 
 var (
-	// ErrDamaged means that no version in the file is intact. If the program can rebuild its state from other sources, set
-	// Options.StartEmpty.
+	// ErrDamaged means that no version in the file is intact. A file in another program's format can give this error too, and needs
+	// Options.Import. If the program can rebuild its state from other sources, see Options.StartEmpty.
 	ErrDamaged = errors.New("the file is damaged")
 	// ErrNewer means that the file is intact, but contains only versions that this program does not know. Run the release that wrote
-	// it, or a later one.
+	// it. That can be an older release, if its versions were removed from Options.Version.
 	ErrNewer = errors.New("the file was written by a newer release")
-	// ErrIncompatible means that this program cannot read the file, although it shows no damage. Either no State wrote the file and
-	// Options.Import is not set, or its value does not fit the program's type. The file is not changed, even with Options.StartEmpty.
+	// ErrIncompatible means that this program cannot read the file, although it shows no damage. Either its value does not fit the
+	// program's type, or the State can tell that the file has another program's format. Update does not change a file that gives this
+	// error, even with Options.StartEmpty.
 	ErrIncompatible = errors.New("the file does not fit this program")
 	// ErrRemoved means that the file was removed after this program had used it, so the stored state is lost.
 	ErrRemoved = errors.New("the file was removed while this program ran: put it back, or restart the program to start empty")
@@ -35,6 +36,9 @@ type Options[T any] struct {
 	Version migrate.Version[T]
 	// StartEmpty makes the State continue with an empty value if the file is damaged, or is removed while the program runs. Set it
 	// only if the program can rebuild its state from other sources.
+	//
+	// Without Import, this option can empty another program's intact file. A file looks damaged if it is not JSON, or if it begins
+	// with a member "checksum" that the State cannot verify.
 	StartEmpty bool
 	// NoFallBack treats the whole file as damaged if its newest version is damaged, instead of using the previous version. Set it if
 	// the down function leaves out data that must not be lost.
@@ -53,6 +57,9 @@ type Options[T any] struct {
 	// Export returns the JSON object that the old program would write for a value. The members of that object are written next to
 	// the versions, so that a rollback to the old program loses nothing. After a rollback, Import reads what the old program wrote.
 	// Export receives a copy of the value, and may modify it.
+	//
+	// The object must leave out the versions that the State writes, or Update fails. For example, if the old program's file has
+	// checksum, v1 and v2, and the State writes v2 and v3, return only checksum and v1.
 	//
 	// Some old programs keep the members that they do not know, in their original order. A file that such a program has changed still
 	// looks like the State's own, so the State mistakes the changes for damage. It continues with the value from before the rollback,
@@ -231,7 +238,7 @@ func (s *State[T]) noteFile(file []byte) {
 	}
 }
 
-// Delete removes the file, unless a newer release wrote it. A missing file is not an error.
+// Delete removes the file, unless reading it gives [ErrNewer]. A missing file is not an error.
 // Delete also works on a disk on which no file can be created; see [docs/durability.md].
 //
 // Delete leaves any copies that an Update has saved, which are named KEY.old-NUMBER. A program with many short-lived States can

@@ -286,6 +286,7 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 	for _, c := range []struct{ text, becomes, want string }{
 		{"", isKept, "invalid JSON at byte 0"},
 		{"\x00\x00\x00\x00", isKept, "invalid JSON at byte 0"},
+		{"claims: [a]\n", isKept, "invalid JSON"},
 		{`{"checksum":1,"v1":{"Claims":{`, isKept, "invalid JSON at byte 30"},
 		{`{"checksum":1,"v1":{"Claims":{}}}`, isKept, "or needs Options.Import: no checksum matches"},
 		{`{"checksum":1,"w1":{"Claims":{}}}`, isKept, "or needs Options.Import: no checksum matches"},

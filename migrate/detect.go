@@ -40,18 +40,13 @@ import (
 //		return &c.Checksum
 //	}
 //
-// Otherwise Sealed has to guess. An omitted slice then counts as nil. For an omitted map, Sealed accepts both checksums, and writes
-// that of nil. But if your value has such a map that is empty and not nil, all omitted maps count as empty. The maps of a type with
-// its own JSON methods are left as those methods decode them.
+// Otherwise Sealed has to guess, and a wrong guess makes the old release reject the file. When a version is first written, Sealed
+// names the fields whose form is not set in a warning to log/slog. It finds them by calling sum with made-up values, so there is no
+// warning if sum panics on those.
 //
-// When a version is first written, Sealed calls sum with made-up values to find the fields that it has to guess. It names them in a
-// warning to log/slog, at most once per process for a type. If sum panics on those values, there is no warning.
-//
-// After you set a form, Sealed still reads the files that it wrote while it guessed. So reading an old file does not show whether you
-// chose the right form. Test a rollback instead: write a value with an empty map, and let the old release read that file.
-//
-// If a type has more than six omitempty maps and slices, set all their forms at once. A later release may reject files that were
-// written while only some of the forms were set.
+// Set all the missing forms in one release of your program. Sealed then still reads the files that it wrote while it guessed all of
+// them. So reading an old file does not show whether you chose the right form. Test a rollback instead: write a value with an empty
+// map, and let the old release read that file.
 //
 // In all other respects, the checksum covers the value as encoding/json decodes it. So an omitted field within an element of a map,
 // slice or array counts as nil unless sum initializes it. Sealed does not warn of such a field.
@@ -81,8 +76,7 @@ func (v Version[T]) Sealed(names checksum.Names, sum func(*T) *checksum.Checksum
 // If Encode rejects a value that you have sealed, the value changes when it is decoded. Look for these causes:
 //
 //   - A time.Time that is not in UTC, or a resource.Quantity. Use UTC or a string instead.
-//   - An empty map or slice with the tag omitempty. Give it the value that the old release has after decoding: empty if that release
-//     initializes the field first, and nil otherwise. Initialize the same fields in verify.
+//   - An empty map or slice with the tag omitempty. Set it as [checksum.Names.Seal] describes, and do the same in verify.
 func (v Version[T]) Verified(verify func(*T) error) Version[T] {
 	return Version[T](v.chain().Verified(verify))
 }

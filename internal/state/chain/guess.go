@@ -14,6 +14,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
 )
 
+// If sum does not set the form of an omitted map or slice, a Sealed version guesses it. A slice counts as nil. For a map, the version
+// accepts both checksums, and writes that of nil. But if the value has such a map that is empty and not nil, all omitted maps count as
+// empty. The maps of a type with its own JSON methods are left as those methods decode them.
+
 // warnedTypes has the types for which warnOfGuesses has logged its warning.
 var warnedTypes sync.Map
 
@@ -88,7 +92,7 @@ func (s *seal[T]) guessedFields(data []byte) (guessed []roundtrip.OmittedField, 
 }
 
 // maxMixedForms limits the fields whose forms are combined. Each field doubles the work for a corrupt file, and the chance that its
-// checksum matches by accident.
+// checksum matches by accident. With more fields, a file can be rejected if it was written while only some of the forms were set.
 const maxMixedForms = 6
 
 // unmarshalGuessed decodes a document that was written while Sealed still guessed whether some maps or slices were nil or empty. It

@@ -48,7 +48,8 @@ func EncodeWithExport(docs []chain.Document, oldFile []byte) ([]byte, error) {
 		folded := strings.ToLower(name) // as encoding/json matches names
 		switch {
 		case slices.ContainsFunc(docs, func(d chain.Document) bool { return d.Version == folded }):
-			return nil, fmt.Errorf("member %q is also a version of the State; give that version another name", name)
+			return nil, fmt.Errorf("member %q is also a version of the State; leave the member out of Export if the old program can read that version; "+
+				"give the version another name only if no State has written it to a file yet", name)
 		case folded == sumMember:
 			withSumMember = false // the old program needs the name "checksum" for itself, and the State can do without it
 		case isReserved(folded):
