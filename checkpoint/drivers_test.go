@@ -244,8 +244,15 @@ var thirdVersionPort = portedDriver[thirdClaims]{
 			func(old summedClaims) (thirdClaims, error) { return thirdClaims{old.Claims, old.Phase}, nil },
 			func(now thirdClaims) summedClaims { return summedClaims{Claims: now.Prepared, Phase: now.Phase} }),
 		Import: func(file []byte) (thirdClaims, error) {
+			var f twoSumsFile
+			if err := json.Unmarshal(file, &f); err != nil {
+				return thirdClaims{}, err
+			}
 			claims, err := twoSumsDriver(true).decode(file)
-			return thirdClaims{Prepared: claims}, err
+			if f.V2 == nil {
+				return thirdClaims{Prepared: claims}, err
+			}
+			return thirdClaims{claims, f.V2.Phase}, err
 		},
 		Export: func(c thirdClaims) ([]byte, error) { return twoSumsDriver(false).encode(c.Prepared, nil) },
 	},

@@ -224,12 +224,18 @@ func TestThirdVersionKeepsWhatOnlyV2Has(t *testing.T) {
 		t.Errorf("an Export with v2 gives %v, want the advice to leave that member out", err)
 	}
 
-	must(t, thirdVersionPort.update(disk, add("b")))
-	must(t, allFind(disk, []driver{old, twoSumsPort, thirdVersionPort}, uidsOf("a", "b")))
-	var file twoSumsFile
-	must(t, json.Unmarshal(fileOn(t, disk), &file))
-	if file.V2 == nil || file.V2.Phase != "prepared" {
-		t.Errorf("want the old program to find the phase in v2 of %s", fileOn(t, disk))
+	for _, writer := range []string{"a State", "the old program"} {
+		must(t, thirdVersionPort.update(disk, add("b")))
+		must(t, allFind(disk, []driver{old, twoSumsPort, thirdVersionPort}, uidsOf("a", "b")))
+		var file twoSumsFile
+		must(t, json.Unmarshal(fileOn(t, disk), &file))
+		if file.V2 == nil || file.V2.Phase != "prepared" {
+			t.Fatalf("%s wrote the phase, but an update has dropped it from v2: %s", writer, fileOn(t, disk))
+		}
+		// After a rollback, the old program writes only the members that it knows.
+		rewritten, err := json.Marshal(file)
+		must(t, err)
+		must(t, afero.WriteFile(disk, dir+"/claims", rewritten, 0o600))
 	}
 }
 

@@ -44,9 +44,8 @@ import (
 // names the fields whose form is not set in a warning to log/slog. It finds them by calling sum with made-up values, so there is no
 // warning if sum panics on those.
 //
-// Set all the missing forms in one release of your program. Sealed then still reads the files that it wrote while it guessed all of
-// them. So reading an old file does not show whether you chose the right form. Test a rollback instead: write a value with an empty
-// map, and let the old release read that file.
+// Set all forms in the same release of your program. Sealed still reads the files that it wrote while no form was set, even if you
+// choose the wrong forms. So test a rollback: write a value with an empty map, and let the old release read that file.
 //
 // In all other respects, the checksum covers the value as encoding/json decodes it. So an omitted field within an element of a map,
 // slice or array counts as nil unless sum initializes it. Sealed does not warn of such a field.
