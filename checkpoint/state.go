@@ -58,8 +58,8 @@ type Options[T any] struct {
 	// the versions, so that a rollback to the old program loses nothing. After a rollback, Import reads what the old program wrote.
 	// Export receives a copy of the value, and may modify it.
 	//
-	// The object must leave out the versions that the State writes, or Update fails. For example, if the old program's file has
-	// checksum, v1 and v2, and the State writes v2 and v3, return only checksum and v1.
+	// Update fails if a member has the name of a version that the State writes. Leave that member out if the old program can read the
+	// State's version instead. Otherwise, give the version another name before any State has written it.
 	//
 	// Some old programs keep the members that they do not know, in their original order. A file that such a program has changed still
 	// looks like the State's own, so the State mistakes the changes for damage. It continues with the value from before the rollback,

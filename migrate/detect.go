@@ -41,11 +41,12 @@ import (
 //	}
 //
 // Otherwise Sealed has to guess, and a wrong guess makes the old release reject the file. When a version is first written, Sealed
-// names the fields whose form is not set in a warning to log/slog. It finds them by calling sum with made-up values, so there is no
-// warning if sum panics on those.
+// logs a warning with log/slog that names the guessed fields. It finds them by calling sum with made-up values. If sum panics on those
+// values, there is no warning.
 //
-// Set all forms in the same release of your program. Sealed still reads the files that it wrote while no form was set, even if you
-// choose the wrong forms. So test a rollback: write a value with an empty map, and let the old release read that file.
+// Set the forms of all these fields in the same release of your program. Files that were written while no form was set stay
+// readable, so reading them does not show whether you chose the right forms. Test a rollback instead: write a value with an empty
+// map, and let the old release read that file.
 //
 // In all other respects, the checksum covers the value as encoding/json decodes it. So an omitted field within an element of a map,
 // slice or array counts as nil unless sum initializes it. Sealed does not warn of such a field.

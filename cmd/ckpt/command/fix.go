@@ -62,15 +62,16 @@ yet. fix then writes the files for that change and leaves the kubelet stopped.
 ask, changes files only if no pod has run since the machine booted, and always
 exits with code 0.
 
-Exit codes: 0 the answer is good; 1 the kubelet will not start, pods are still
-at risk, or the plan was not carried out; 2 wrong usage; 3 a file cannot be read
-or written, a kubelet is running, or the result is unknown.
+Exit codes: 0 the kubelet will start, and running pods lose nothing; 1 it will
+not start, pods are still at risk, or the plan was not carried out; 2 wrong
+usage; 3 a file cannot be read or written, a kubelet is running, or the result
+is unknown.
 
-After a repair, fix normally exits as verify would, even with --allow-loss. But
-it may exit 0 after a loss that you have accepted, or if only pods that are not
-running yet are in doubt. With --undo, 0 means that the files were restored, or
-that there was nothing to undo. If you name files, the code is only about those
-files.`,
+After a repair, fix normally has the exit code that verify would have. But fix
+may also exit 0 after a loss that you have accepted, or if the only doubt is
+about pods that are not running yet. With --undo, 0 means that the files were
+restored, or that there was nothing to undo. If you name files, the code is only
+about those files.`,
 		Example: `  sudo ckpt fix --dry-run
   sudo ckpt fix
   sudo ckpt fix --kubelet 1.36     # before you install kubelet 1.36
