@@ -350,7 +350,7 @@ func Explain(q Question, answers []Answer, c Circumstances) Report {
 	ctx, cancel := context.WithTimeout(context.Background(), assess.Patience)
 	defer cancel()
 	flags := strings.TrimRight(" "+strings.TrimSpace(c.Flags), " ") // with a space before them, if there are any
-	if result, err := assess.Node(ctx, snap, assess.Options{LastResort: true, Flags: flags}); err != nil {
+	if result, err := assess.Node(ctx, snap, assess.Options{LastResort: true, Flags: assess.NodeFlags{Local: flags}}); err != nil {
 		r.Findings = append(r.Findings, finding.Undecided.At("", strings.Join(snap.Releases, ", "), err))
 	} else if len(answers) > 0 {
 		r = Report{result.Findings, withoutLossyTools(result)}

@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
@@ -74,7 +75,7 @@ func (o *fixOptions) request(where host.Options) repair.Request {
 }
 
 // argsToRead returns those of the user's flags that still apply if the node is read with where.
-func (o *fixOptions) argsToRead(where host.Options) string {
+func (o *fixOptions) argsToRead(where host.Options) assess.NodeFlags {
 	flags := o.nodeFlags
 	flags.root, flags.only = where.Root, string(where.Only)
 	flags.config, flags.configDir, flags.noConfig = where.Config, where.ConfigDir, where.NoConfig

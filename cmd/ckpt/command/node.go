@@ -133,35 +133,31 @@ func readError(err error) error {
 	return asUndecided(err)
 }
 
-// sameNodeArgs returns the flags that a suggested command needs to read the same node, such as " --root /host". Each
-// flag has a space before it. --pods is left out, because its value may have come through a pipe.
-func (o *nodeFlags) sameNodeArgs() string {
-	var b strings.Builder
-	givenEmpty := map[string]bool{"config": o.noConfig, "kubelet-flags": o.noFlags}
-	for _, f := range []struct{ name, value string }{
-		{"root", o.root}, {"config", o.config}, {"config-dir", o.configDir}, {"kubelet-flags", o.kubeletFlags},
-		{"gates", strings.Join(o.gates, ",")}, {"containers", o.containers},
-		{"machine", o.description}, {"sysfs", o.sysDir}, {"procfs", o.procDir}, {"only", o.only},
-	} {
-		if f.value != "" || givenEmpty[f.name] {
-			b.WriteString(" --" + f.name + " " + termtext.ShellInput(f.value))
+// sameNodeArgs returns the flags that a suggested command needs to read the same node, such as --root. --pods is left out,
+// because its value may have come through a pipe.
+func (o *nodeFlags) sameNodeArgs() assess.NodeFlags {
+	arg := func(name, value string) string {
+		if isGiven := value != "" || (name == "config" && o.noConfig); !isGiven {
+			return ""
 		}
+		return " --" + name + " " + termtext.ShellInput(value)
 	}
-	return b.String()
+	flags := assess.NodeFlags{
+		Local: arg("root", o.root) + arg("config", o.config) + arg("config-dir", o.configDir) + arg("containers", o.containers) +
+			arg("machine", o.description) + arg("sysfs", o.sysDir) + arg("procfs", o.procDir),
+		GatesAndOnly: arg("gates", strings.Join(o.gates, ",")) + arg("only", o.only),
+	}
+	if o.kubeletFlags != "" || o.noFlags {
+		flags.Kubelet = new(o.kubeletFlags)
+	}
+	return flags
 }
 
 // namedDir says how a suggested ckpt fix reaches the node in the directory dir, which the user has given as a PATH.
 func (o *nodeFlags) namedDir(env Env, dir string) *assess.NamedDir {
 	withoutRoot := *o
 	withoutRoot.root = ""
-	return &assess.NamedDir{Path: dir, Flags: withoutRoot.sameNodeArgs(), Sudo: env.runsUnderSudo()}
-}
-
-// portableArgs returns those of --kubelet-flags, --gates and --only that the user gave, for use in a suggested command.
-// These flags name no file, so they mean the same on another machine. Each flag has a space before it.
-func (o *nodeFlags) portableArgs() string {
-	portable := nodeFlags{kubeletFlags: o.kubeletFlags, noFlags: o.noFlags, gates: o.gates, only: o.only}
-	return portable.sameNodeArgs()
+	return &assess.NamedDir{Path: dir, Flags: withoutRoot.sameNodeArgs().Local, Sudo: env.runsUnderSudo()}
 }
 
 // parseSimulatedReleases returns the releases that the values of --kubelet name, without duplicates. It fails for a

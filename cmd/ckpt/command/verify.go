@@ -139,7 +139,7 @@ func (o *verifyOptions) flagsForSuggestedFix(gates map[string]bool) string {
 	for name, on := range sorted.All(gates) {
 		withoutRoot.gates = collections.AppendUnique(slices.Clip(withoutRoot.gates), name+"="+strconv.FormatBool(on))
 	}
-	flags := withoutRoot.sameNodeArgs()
+	flags := withoutRoot.sameNodeArgs().String()
 	if pipename.Is(o.pods) { // the list is not repeated, because it would need kubectl before the command
 		return flags
 	}

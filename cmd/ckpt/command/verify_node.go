@@ -276,14 +276,13 @@ func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, o
 	how.Several = oneOfSeveral
 	how.Brief = oneOfSeveral && o.output == string(report.Text) // the node gets only a line in a table
 	how.LastResort = o.asPreflight                              // the deprecated preflight also advises deleting a refused file as a last resort
-	how.PortableFlags = o.portableArgs()
-	if !oneOfSeveral && where.Archive == nil {
-		flags := o.nodeFlags
-		flags.root = where.Root // differs from --root if the node was given as a PATH
-		how.Flags = flags.sameNodeArgs()
-		if where.Root != o.root && !where.Bare {
-			how.Dir = o.namedDir(o.env, where.Root)
-		}
+	flags := o.nodeFlags
+	flags.root = where.Root // differs from --root if the node was given as a PATH
+	how.Flags = flags.sameNodeArgs()
+	if oneOfSeveral || where.Archive != nil {
+		how.Flags.Local = ""
+	} else if where.Root != o.root && !where.Bare {
+		how.Dir = o.namedDir(o.env, where.Root)
 	}
 	return how
 }

@@ -106,7 +106,7 @@ func toldOf(a *assess.Answer) Told {
 func AnswerOf(r *assess.Result) NodeAnswer {
 	a := NodeAnswer{Node: r.Snapshot, Name: r.Snapshot.Name, result: r}
 	if deniedPath := r.Denied; deniedPath != "" {
-		commandToRunInstead := "sudo ckpt verify" + r.Options.Flags
+		commandToRunInstead := "sudo ckpt verify" + r.Options.Flags.String()
 		a.Denied = commandToRunInstead
 		a.Undecided = deniedPath + " cannot be read: permission denied"
 		return a

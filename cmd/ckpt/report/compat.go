@@ -32,7 +32,7 @@ type Start struct {
 }
 
 func (s *Start) assessOptions() assess.Options {
-	return assess.Options{Settings: s.Settings, File: s.File, Copied: s.Copied, Several: s.Several, Flags: s.Flags}
+	return assess.Options{Settings: s.Settings, File: s.File, Copied: s.Copied, Several: s.Several, Flags: assess.NodeFlags{Local: s.Flags}}
 }
 
 // assessStart returns the answer for the simulated start s: whether the kubelet starts, what the problems are, and what

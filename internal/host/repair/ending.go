@@ -128,7 +128,24 @@ func (j *Job) stepsToStart(ctx context.Context) (steps []string) {
 	}
 	hasWorked := j.Steps.stopsWorkingKubelet || p.kubeletRuns
 	acceptsUnknown := !hasWorked || (p.after != nil && p.after.NeverGetsGoodAnswer())
-	return append(steps, "sudo ckpt verify"+p.ownFlags, assess.StartCondition(j.hasAcceptedLoss(), acceptsUnknown)+start)
+	flags := p.ownFlags
+	if advice := j.printedAdvice(); advice != nil && advice.EditsGivenFlags() {
+		steps, flags = append(steps, "follow the advice above"), flags.After(advice.Main.Actions)
+	}
+	return append(steps, "sudo ckpt verify"+flags.String()+p.releaseFlag, assess.StartCondition(j.hasAcceptedLoss(), acceptsUnknown)+start)
+}
+
+// printedAdvice returns the assessment whose steps the output has, or nil if the output has only a plan.
+func (j *Job) printedAdvice() *assess.Result {
+	switch p := &j.Plan; {
+	case p.Assessment == nil, p.Refusal == NotConfirmed:
+		return nil
+	case p.Refused():
+		return p.Assessment.Before
+	case j.filesAreInPlace():
+		return p.Assessment.After
+	}
+	return nil
 }
 
 // hasAcceptedLoss reports whether the user has accepted a loss, in this run or an earlier one. ckpt verify then has no good answer

@@ -238,7 +238,7 @@ func (r Request) addFileResult(plan *Plan, f *NamedFile, ofFile *assess.Result) 
 
 // adviceToAskNode advises ckpt verify for the whole node. A plain ckpt fix might refuse.
 func (r Request) adviceToAskNode(o assess.Options) string {
-	command := "sudo ckpt verify" + o.Flags
+	command := "sudo ckpt verify" + o.Flags.String()
 	if len(r.Where.Versions) > 0 {
 		command += " --kubelet " + termtext.ShellWord(r.Where.Versions[0])
 	}

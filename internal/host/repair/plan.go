@@ -74,7 +74,9 @@ type Plan struct {
 	// after is the assessment of the whole node with the planned files. It may be nil.
 	after *assess.Result
 	// ownFlags are the flags with which a suggested command reads the whole node with its own settings.
-	ownFlags string
+	ownFlags assess.NodeFlags
+	// releaseFlag is the --kubelet that such a command needs, or "".
+	releaseFlag string
 	// again reads the node again, and plans the same changes. It is nil for a whole node, whose changes are chosen anew.
 	again func(context.Context) (Plan, error)
 	// onceStopped plans for the same snapshot as if the kubelet had been stopped. It is nil if no kubelet runs.

@@ -53,7 +53,8 @@ func withoutOutage(snap *node.Snapshot) *node.Snapshot {
 // if the node cannot be assessed.
 func (r Request) planForNode(ctx context.Context, v views) (Plan, error) {
 	root, snap := r.Where.Root, v.asked.snap
-	o := assess.FixOptions{Flags: v.asked.options.Flags, PodList: r.Where.Pods, AllowLoss: r.AllowLoss, Boot: r.Boot, Files: r.files, Dir: r.Dir}
+	o := assess.FixOptions{Flags: v.asked.options.Flags, PodList: r.Where.Pods, Versions: r.Where.Versions,
+		AllowLoss: r.AllowLoss, Boot: r.Boot, Files: r.files, Dir: r.Dir}
 	fix, err := assess.PlanFix(ctx, snap, o)
 	switch {
 	case err != nil:
@@ -129,7 +130,7 @@ func (p *Plan) setForecast(v views, after *assess.Result) {
 	p.Risks = after.Risks()
 	p.Awaits = v.changes
 	p.kubeletRuns = v.own.snap.Kubelet.Running
-	p.ownFlags = v.own.options.Flags
+	p.ownFlags, p.releaseFlag = v.own.options.Flags, after.KeptReleaseFlag()
 	p.Live = snap.Running.HasRunningPods()
 	p.NoRuntime = snap.Gaps.Has(gap.Runtime)
 	p.Containers = guaranteedContainers(snap)

@@ -17,7 +17,7 @@ type Request struct {
 	// Reseal is set if the user wants to keep the content of the named files.
 	Reseal bool
 	// Flags returns the flags with which a suggested command reads the node that where describes. It may be nil.
-	Flags func(where host.Options) string
+	Flags func(where host.Options) assess.NodeFlags
 	// Dir is set if the user has named the directory of one node, or files in it. Suggested commands then do the same.
 	Dir *assess.NamedDir
 
@@ -116,7 +116,7 @@ func (r Request) readView(ctx context.Context, where host.Options) (view, error)
 }
 
 func (r Request) viewOf(where host.Options, snap *node.Snapshot) view {
-	v := view{snap: snap, options: assess.Options{PodList: where.Pods, Versions: where.Versions}}
+	v := view{snap: snap, options: assess.Options{PodList: where.Pods, Versions: r.Where.Versions}}
 	if r.Flags != nil {
 		v.options.Flags = r.Flags(where)
 	}

@@ -67,6 +67,9 @@ type Action struct {
 	// An effect may change the snapshot's Files in place. It must clone any other map before changing it.
 	edit   *config.Edit
 	effect func(*node.Snapshot)
+	// editLine makes the action's edit in the kubelet's command line. If the operator chooses that edit, choosesFlag is set instead.
+	editLine    func(config.Line) config.Line
+	choosesFlag bool
 	// undo takes back a temporary action, such as a drain. It is nil if the action is meant to last.
 	undo *Action
 	// isCordon is set if the action only keeps new pods off the node.
@@ -121,6 +124,7 @@ const (
 	restarting     // pods are recreated, so that they get new assignments
 	resuming       // the other pods that were stopped by hand return
 	uncordoning
+	afterwards // all steps are done
 )
 
 // phase returns when the action is taken. That normally follows from its kind.
@@ -175,7 +179,7 @@ func (a Action) preparesDrain() bool { return a.when == reviving }
 func (a Action) isFix() bool { return a.Kind == RunFix && !a.Instead && !a.preparesDrain() }
 
 // isCheck reports whether the action runs ckpt verify after the changes.
-func (a Action) isCheck() bool { return a.ckpt != nil && a.Kind != RunFix }
+func (a Action) isCheck() bool { return a.ckpt != nil && a.Kind != RunFix && !a.ckpt.asksForAdvice }
 
 // isStart reports whether the action starts or restarts the kubelet. The command that unmasks its service has the same
 // kind, but starts nothing.
@@ -197,6 +201,8 @@ func (a Action) evicts() bool { return !a.Instead && (a.Kind == Drain || a.Kind 
 func (a Action) editsSettings() bool {
 	return a.Kind == SetConfig || a.Kind == RemoveConfig || a.Kind == CorrectConfig
 }
+
+func (a Action) editsFlag() bool { return !a.Instead && (a.editLine != nil || a.choosesFlag) }
 
 func (a Action) bringsCPUsOnline() bool { return a.Kind == OnlineCPUs }
 
@@ -323,7 +329,7 @@ func (n note) String() string {
 	if n.actions == nil {
 		return n.text
 	}
-	if c := n.actions[0].ckpt; c != nil && c.whereToStep(c.place) != "" { // those words have their own colon
+	if c := n.actions[0].ckpt; c != nil && c.intro == "" && c.whereToStep(c.place) != "" { // those words have their own colon
 		return n.text + ", run " + inOneLine(n.actions)
 	}
 	return n.text + ": " + inOneLine(n.actions)

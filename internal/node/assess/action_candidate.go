@@ -6,8 +6,9 @@ import "slices"
 // search simulates it.
 type candidate struct {
 	actions []Action
-	// note is printed if the candidate is the advised one.
-	note string
+	// note is printed if the candidate is the advised one. If noteIsAlternative is set, the note's actions replace the candidate's.
+	note              note
+	noteIsAlternative bool
 	// alternativeIntro, such as "to avoid the drain, do this instead", introduces the candidate as an alternative to the advised one.
 	// A candidate is printed as an alternative only if it has this text, and works too.
 	alternativeIntro string
@@ -38,20 +39,20 @@ func (cmd commands) undoing(setting string, actions ...Action) candidate {
 	if !cmd.Planned { // another release may have another default
 		actions[0].Text = "undo the change: " + actions[0].Text
 	}
-	return changing(actions...).noting(cmd.noteOnSafeChange(setting))
+	return candidate{actions: actions, note: cmd.noteOnSafeChange(setting)}
 }
 
 // noteOnSafeChange returns a note with the command that shows how to make a change safely. setting is that change, as field=value.
 // The command is for later, because the safe way needs a working kubelet for a drain.
-func (cmd commands) noteOnSafeChange(setting string) string {
+func (cmd commands) noteOnSafeChange(setting string) note {
 	ask := cmd.verifyAt(atFiles)
 	ask.args += setFlags([]string{setting})
-	return note{"to see how to make the change safely afterwards", []Action{ask.step()}}.String()
+	return note{"to see how to make the change safely afterwards", []Action{Action{when: afterwards}.running(ask)}}
 }
 
 // noting returns a copy of the candidate with a note.
-func (c candidate) noting(note string) candidate {
-	c.note = note
+func (c candidate) noting(text string) candidate {
+	c.note = note{text: text}
 	return c
 }
 

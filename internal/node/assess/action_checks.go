@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
@@ -75,7 +76,7 @@ func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action
 	switch {
 	case last.isCheck(), last.Kind == RunFix:
 	case start.preparesDrain(): // the installed kubelet starts, without the change that the user asks about
-		steps = []Action{g.check("" /* releaseFlag */).step()}
+		steps = []Action{Action{when: reviving}.running(g.check(g.keptReleaseFlag(g.Node.Kubelet.Release)))}
 	default:
 		steps = []Action{g.finalCheck(earlier)}
 	}
@@ -114,35 +115,63 @@ func (cmd commands) stopUnit() Action {
 	return a
 }
 
-// check returns the run of ckpt verify for the whole node, as its kubelet will really start. It never repeats --set. It
-// repeats the other flags only if they do no more than locate the node.
+// check returns the run of ckpt verify for the whole node, as its kubelet will really start. It never repeats --set, --gates or
+// --only. It repeats the other flags only if they locate the node, or supply what ckpt cannot read there.
 func (cmd commands) check(releaseFlag string) ckptCommand {
+	n := cmd.Node
 	c := ckptCommand{Scenario: cmd.Scenario, place: atFiles, verb: "verify", args: releaseFlag}
-	if cmd.Node.Overridden != nil || len(cmd.Node.AskedGates) > 0 || cmd.Node.Only != "" {
-		c.place, c.ownSettings = inNodeShell, true
+	// If only the running kubelet shows its flags, they may be outdated or gone by the time of the check.
+	canReadOwnFlags := n.Overridden != nil && n.Origin == node.FromService && !n.IsTalos()
+	switch {
+	case cmd.Flags.Kubelet != nil && !canReadOwnFlags:
+		c.flags = &NodeFlags{Local: cmd.Flags.Local, Kubelet: cmd.Flags.Kubelet}
+	case n.Overridden != nil || len(n.AskedGates) > 0 || n.Only != "":
+		c.place, c.flags = inNodeShell, &NodeFlags{}
 	}
 	return c
 }
 
-// releaseFlag returns --kubelet with a space before it, if the user names a release that is not known to be installed.
+// releaseFlag returns --kubelet with a space before it, if the user names a release that a later command may not find on the node.
 func (cmd commands) releaseFlag() string {
 	if len(cmd.Node.Releases) == 0 || cmd.Start.Release == cmd.Node.Kubelet.Minor() {
-		return ""
+		return cmd.keptReleaseFlag(cmd.Node.Kubelet.Release)
 	}
 	return " --kubelet " + cmd.versionAsked(cmd.Start.Release)
 }
 
-// withOtherSettings adds the step that gives the node the settings of flags such as --config, if it lacks them. The step
-// comes before ckpt fix, which otherwise leaves the kubelet stopped.
-func (cmd commands) withOtherSettings(actions []Action) []Action {
-	needsSettings := func(a Action) bool {
-		return !a.Instead && !a.preparesDrain() && (a.isFix() || a.isCheck() || a.isStart())
+// keptReleaseFlag returns --kubelet for the release that is installed when a command runs. The result is "" unless the user has given
+// both --kubelet and --kubelet-flags, and ckpt cannot find the release of a stopped kubelet.
+func (cmd commands) keptReleaseFlag(installed string) string {
+	binaryOutlastsStop := cmd.Node.Kubelet.Binary != "" && !cmd.Node.IsTalos()
+	if cmd.Flags.Kubelet == nil || len(cmd.Versions) == 0 || installed == "" || binaryOutlastsStop {
+		return ""
 	}
-	i := slices.IndexFunc(actions, needsSettings)
-	if i < 0 || !cmd.Node.HasOtherSettings() {
+	return " --kubelet " + cmd.versionAsked(installed)
+}
+
+// withOtherSettings adds the step that gives the node the settings of flags such as --config, if it lacks them. The actions must be
+// in order. The step comes before ckpt fix, which otherwise leaves the kubelet stopped. It also comes before the edits of
+// flags, which it would undo. It follows the edits of files, because those may be the files that it installs.
+func (cmd commands) withOtherSettings(actions []Action) []Action {
+	withoutSet := *cmd.Node
+	withoutSet.Config = withoutSet.Configured // each --set has a step of its own
+	end := slices.IndexFunc(actions, func(a Action) bool {
+		return !a.Instead && !a.preparesDrain() && (a.isFix() || a.isCheck() || a.isStart())
+	})
+	if end < 0 || !cmd.Node.HasOtherSettings() || !withoutSet.HasOtherSettings() {
 		return actions
 	}
-	return slices.Concat(actions[:i], asUsersChanges([]Action{{Kind: CorrectConfig, Text: ApplyOtherSettings}}), actions[i:])
+	apply := asUsersChanges([]Action{{Kind: CorrectConfig, Text: ApplyOtherSettings}})
+	first := slices.IndexFunc(actions[:end], Action.editsFlag)
+	if first < 0 {
+		return slices.Concat(actions[:end], apply, actions[end:])
+	}
+	when := actions[first].phase()
+	apply[0].when = when
+	editsFile := func(a Action) bool { return a.phase() == when && a.editsSettings() && a.File != "" && !a.editsFlag() }
+	rest := slices.Clone(actions[first:])
+	fileEdits := filter(rest, editsFile)
+	return slices.Concat(actions[:first], fileEdits, apply, slices.DeleteFunc(rest, editsFile))
 }
 
 // timeToForgetPods returns how long pods that have left may stay in cpu_manager_state. The running kubelet removes them

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -17,8 +18,14 @@ type ckptCommand struct {
 	verb, args string
 	// path is the PATH argument of a command whose place is inNamedDir. It is "" if args name the files.
 	path string
-	// ownSettings leaves out the user's flags that describe the node.
-	ownSettings bool
+	// flags replace those of the user, unless they are nil.
+	flags *NodeFlags
+	// earlier are the steps that the operator takes before this command. A command that has precedesSteps set never gets any.
+	earlier       []Action
+	precedesSteps bool
+	// asksForAdvice is set for a ckpt verify on which no start of the kubelet depends.
+	asksForAdvice bool
+	intro         string // the words before the command in a step
 	// freshPodList has kubectl list the pods. Otherwise the command gets a list only if the current command has one.
 	freshPodList bool
 	allowLoss    bool
@@ -28,20 +35,18 @@ type ckptCommand struct {
 // line returns the command as a shell line. If withSudo is set, it has sudo where that is needed.
 func (c ckptCommand) line(withSudo bool) string {
 	isRemote := c.isRemote(c.place)
-	var flags string
+	flags := cmp.Or(c.flags, &c.Flags).After(c.earlier)
 	switch {
-	case c.ownSettings:
 	case isRemote:
-		flags = c.PortableFlags
+		flags.Local = ""
 	case c.place == inNamedDir:
-		flags, withSudo = c.Dir.Flags, withSudo && c.Dir.Sudo
-	default:
-		flags = c.Flags
+		flags.Local, withSudo = c.Dir.Flags, withSudo && c.Dir.Sudo
 	}
+	line := "ckpt " + c.verb + flags.String()
 	if c.path != "" {
-		flags += " " + termtext.ShellPath(c.path)
+		line += " " + termtext.ShellPath(c.path)
 	}
-	line := "ckpt " + c.verb + flags + c.args
+	line += c.args
 	if withSudo {
 		line = "sudo " + line
 	}
@@ -73,11 +78,17 @@ func (c ckptCommand) String() string { return c.where(c.place) + c.line(true /* 
 
 func (c ckptCommand) step() Action { return Action{}.running(c) }
 
+// stepToAsk returns the step that runs ckpt verify for further advice. intro is the text before the command.
+func (c ckptCommand) stepToAsk(intro string) Action {
+	c.asksForAdvice, c.intro = true, intro
+	return c.step()
+}
+
 // running returns a copy of the action that runs c.
 func (a Action) running(c ckptCommand) Action {
 	a.ckpt, a.Kind, a.AllowLoss = &c, Manual, c.allowLoss
 	a.Run = c.line(true /* withSudo */)
-	a.Text = c.whereToStep(c.place) + a.Run
+	a.Text = c.whereToStep(c.place) + c.intro + a.Run
 	if c.verb == "fix" {
 		a.Kind, a.Command = RunFix, c.line(false /* withSudo */)
 	}

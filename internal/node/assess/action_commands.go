@@ -48,7 +48,9 @@ func (cmd commands) questionFlags() (flags string) {
 		versions = append(versions, cmd.versionAsked(r))
 	}
 	if len(versions) > 0 {
-		flags += " --kubelet " + strings.Join(versions, ",")
+		flags = " --kubelet " + strings.Join(versions, ",")
+	} else {
+		flags = cmd.keptReleaseFlag(cmd.Node.Kubelet.Release)
 	}
 	if cmd.Strict {
 		flags += " --strict"

@@ -40,7 +40,7 @@ func TestKubeconfigIsLeftOutWhereItCannotWork(t *testing.T) {
 	talos := &node.Snapshot{Layout: node.Layout{Distribution: "Talos"}}
 	for flags, n := range map[string]*node.Snapshot{" --root /host": mounted, "": talos} {
 		n.Name, n.Kubeconfig = "n1", "/etc/kubernetes/kubelet.conf"
-		s := commands{&Scenario{Options: Options{Flags: flags}, Node: n}}
+		s := commands{&Scenario{Options: Options{Flags: NodeFlags{Local: flags}}, Node: n}}
 		const list = "kubectl get pods -A --field-selector spec.nodeName=n1 -o json | "
 		if got, want := s.questionWithPodList(), list+"sudo ckpt verify"+flags+" --pods -"; got != want {
 			t.Errorf("got %q, want %q", got, want)

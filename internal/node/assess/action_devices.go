@@ -10,9 +10,10 @@ import (
 
 // checkAfterPluginsRegister returns the step that checks the node again, once the started kubelet knows its devices.
 func (cmd commands) checkAfterPluginsRegister() Action {
-	check := cmd.check("" /* releaseFlag */).step().withPodList()
-	text := "once the device plugins have registered and the pods are running, check again and follow the new advice: "
-	return Action{Kind: Manual, Text: cmd.whereToStep(check.ckpt.place) + text + check.Run, Run: check.Run, when: restarting}
+	check := cmd.check(cmd.keptReleaseFlag(cmd.Start.Release))
+	a := check.stepToAsk("once the device plugins have registered and the pods are running, check again and follow the new advice: ")
+	a.when = restarting
+	return a.withPodList()
 }
 
 // endUnderCordon returns the steps that end all the pods on a cordoned node. A cordon holds back neither static pods nor

@@ -21,7 +21,7 @@ type editor struct{ *Scenario }
 // set returns the action that sets a configuration field to a YAML value. Its text names the file, flag or
 // distribution setting in which the change will not be overwritten.
 func (ed editor) set(field, value string) Action {
-	return ed.setAt(placeOf(ed.Node, field), field, value)
+	return ed.setAt(ed.placeOf(field), field, value)
 }
 
 // setAt returns the action that sets a configuration field to a YAML value in the given file or flag. That place need
@@ -53,7 +53,7 @@ func (ed editor) setAt(place config.Place, field, value string) Action {
 	if mayDropTalosDefaults(ed.Node, a) {
 		a.Text += ", and list the other keys of systemReserved with their current values, or Talos drops its defaults for them"
 	}
-	return a
+	return ed.withHintToRepeat(a)
 }
 
 // setText returns the action that sets a configuration field to a plain value. It puts the value in quotes if YAML
@@ -66,7 +66,7 @@ func (ed editor) setText(field, value string) Action {
 // sets it.
 func (ed editor) remove(field string) Action {
 	const removal = "null" // as in --set FIELD=null
-	place := placeOf(ed.Node, field)
+	place := ed.placeOf(field)
 	a, where := editAction(ed.Node, RemoveConfig, place, field, removal)
 	switch group, key, nested := place.Split(field); {
 	case isBottlerocketSetting(ed.Node, a):
@@ -80,6 +80,15 @@ func (ed editor) remove(field string) Action {
 	default:
 		a.Text = fmt.Sprintf("in %s remove %s", where, cmp.Or(a.Flag, field))
 	}
+	return ed.withHintToRepeat(a)
+}
+
+// withHintToRepeat completes an edit that leaves several options in a flag such as --cpu-manager-policy-options. The kubelet does not
+// split that flag at commas.
+func (ed editor) withHintToRepeat(a Action) Action {
+	if a.Flag != "" && a.editLine(ed.Node.Source.Line).Repeats(a.Flag) {
+		a.Text += "; repeat the flag for each option, because it takes only one"
+	}
 	return a
 }
 
@@ -88,7 +97,11 @@ func (ed editor) remove(field string) Action {
 func editAction(n *node.Snapshot, kind Kind, place config.Place, field, value string) (a Action, where string) {
 	where, file := persistentLocation(n, place)
 	edit := &config.Edit{Place: place, Field: field, Value: value}
-	return Action{Kind: kind, File: file, Field: field, Value: value, Flag: place.Flag, edit: edit}, where
+	a = Action{Kind: kind, File: file, Field: field, Value: value, Flag: place.Flag, edit: edit}
+	if place.Flag != "" {
+		a.editLine = func(l config.Line) config.Line { return l.Edited(*edit) }
+	}
+	return a, where
 }
 
 // placeOf returns the file or flag in which to change a field. It is the first of these that applies:
@@ -97,12 +110,13 @@ func editAction(n *node.Snapshot, kind Kind, place config.Place, field, value st
 //   - an empty place, if the command line is unknown or there is a directory for drop-ins. [persistentLocation] then
 //     normally names kubeadm's usual file, or a new drop-in;
 //   - the field's flag.
-func placeOf(n *node.Snapshot, field string) config.Place {
+func (s *Scenario) placeOf(field string) config.Place {
+	n := s.Node
 	if place := n.Source.Place(field); place != (config.Place{}) {
 		return place
 	}
-	isCommandLineUnknown, hasDropInDir := n.Origin == node.Presumed, n.Source.Dir != nil
-	if isCommandLineUnknown || hasDropInDir {
+	isCommandLineUnknown := n.Origin == node.Presumed && s.Flags.Kubelet == nil
+	if hasDropInDir := n.Source.Dir != nil; isCommandLineUnknown || hasDropInDir {
 		return config.Place{}
 	}
 	return config.Place{Flag: config.FlagFor(field)}
@@ -150,7 +164,7 @@ func (ed editor) enableGates(gates ...string) (actions []Action) {
 // instruction tells the operator what to do there, and change makes the same edit in a simulation.
 func lineAction(snap *node.Snapshot, arg, instruction string, change func(config.Line) config.Line) Action {
 	where, file := persistentLocation(snap, config.Place{Flag: arg})
-	return Action{Kind: CorrectConfig, File: file, Flag: arg, Text: "in " + where + " " + instruction, effect: func(n *node.Snapshot) {
+	return Action{Kind: CorrectConfig, File: file, Flag: arg, Text: "in " + where + " " + instruction, editLine: change, effect: func(n *node.Snapshot) {
 		n.Source.Line = change(n.Source.Line)
 		n.Config = n.Source.Config()
 	}}
@@ -182,9 +196,7 @@ func (ed editor) settingActions(others []Action) (actions []Action) {
 		}
 		switch {
 		case isFlag:
-			where, file := persistentLocation(ed.Node, config.Place{Flag: "--" + field})
-			actions = append(actions, Action{Kind: SetConfig, File: file, Field: field, Value: value, Flag: "--" + field,
-				Text: "in " + where + " set --" + setting})
+			actions = append(actions, ed.setFlag(field, value))
 		case isRemoval(setting):
 			actions = append(actions, ed.remove(field))
 		default:
@@ -192,6 +204,18 @@ func (ed editor) settingActions(others []Action) (actions []Action) {
 		}
 	}
 	return actions
+}
+
+// setFlag returns the action for a --set that names a flag without its dashes, such as max-pods.
+func (ed editor) setFlag(name, value string) Action {
+	flag := "--" + name
+	where, file := persistentLocation(ed.Node, config.Place{Flag: flag})
+	a := Action{Kind: SetConfig, File: file, Field: name, Value: value, Flag: flag, Text: "in " + where + " set " + flag + "=" + value}
+	a.editLine = func(l config.Line) config.Line { return l.Extended(flag, value) }
+	if ed.Node.OwnSource.Line.KeptItems(flag, value) != nil {
+		a.Text += ", and keep the other values of that flag"
+	}
+	return ed.withHintToRepeat(a)
 }
 
 // asUsersChanges puts "apply your change: " before the text of each action, in place, and returns the actions. They are
@@ -227,7 +251,7 @@ func (ed editor) editsAskedField(a Action) bool { return a.edit != nil && ed.ask
 func (ed editor) manualCorrection(p problem.Problem) Action {
 	if p.Cause == problem.BadArgument {
 		where, file := persistentLocation(ed.Node, config.Place{Flag: cmp.Or(p.Arg, p.Field)})
-		return Action{Kind: CorrectConfig, File: file, Text: "in " + where + " correct " + ed.argumentPhrase(p)}
+		return ed.choosingArgument(Action{Kind: CorrectConfig, File: file, Text: "in " + where + " correct " + ed.argumentPhrase(p)})
 	}
 	if isAboutWholeFile := p.File != "" && p.Field == "" && p.Cause != problem.BadValue; isAboutWholeFile {
 		isKubeadmFile := p.File == node.ConfigFile && ed.Node.UsesKubeadm()
@@ -240,11 +264,15 @@ func (ed editor) manualCorrection(p problem.Problem) Action {
 	if p.Cause == problem.BadValue { // the problem names the file that has the value
 		place = config.Place{File: p.File}
 	} else {
-		place = placeOf(ed.Node, p.Field)
+		place = ed.placeOf(p.Field)
 	}
 	where, file := persistentLocation(ed.Node, place)
 	setting := cmp.Or(p.Field, "the setting that the kubelet refuses")
-	return Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " correct " + setting}
+	correct := Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " correct " + setting}
+	if place.Flag != "" {
+		return ed.choosingArgument(correct)
+	}
+	return correct
 }
 
 // argumentPhrase names the argument that the kubelet refuses, by its flag or its position in the unedited command line.

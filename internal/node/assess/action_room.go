@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -9,6 +10,12 @@ import (
 )
 
 const noteWithoutRoom = "if you cannot make room, the answer stays bad. You can take the other steps anyway, but the kubelet may then reject pods"
+
+// These fields decide how much room a node has for pods: how much memory, and how much of any resource.
+var (
+	memoryRoomFields = []string{"kubeReserved", "systemReserved", "evictionHard", "reservedMemory"}
+	roomFields       = slices.Concat(memoryRoomFields, []string{"reservedSystemCPUs", "maxPods", "podsPerCore"})
+)
 
 // makeRoom returns the edit that leaves more of a resource to pods, and the fields to edit. The operator has to choose the new
 // values, because ckpt does not know how much the system needs.
@@ -38,14 +45,17 @@ func (ed editor) makeRoom(resource kubelet.ResourceName) (a Action, fields []str
 	a = Action{Kind: CorrectConfig, makesRoom: true}
 	var places []string
 	for _, field := range fields {
-		where, file := persistentLocation(ed.Node, placeOf(ed.Node, field))
+		where, file := persistentLocation(ed.Node, ed.placeOf(field))
 		places = addOnce(places, where)
 		if !node.IsUnitFile(a.File) { // keep a unit file once one is found, so that the steps include a daemon-reload
 			a.File = file
 		}
 	}
 	a.Text = "make room for the pods: in " + strings.Join(places, " or ") + " " + instruction + " (" + strings.Join(fields, ", ") + ")" + remark
-	return a, fields
+	if resource == "memory" && settings.StaticMemory() {
+		return ed.choosing(a, append(fields, "reservedMemory")...), fields
+	}
+	return ed.choosing(a, fields...), fields
 }
 
 func isMakingRoom(a Action) bool { return a.makesRoom }

@@ -201,7 +201,7 @@ func (ch readmissionCheck) candidates(p problem.Problem) []candidate {
 		return append([]candidate{changing(ch.evict.stop(p.Pods)...)}, ch.lossCandidates(p)...)
 	case lockedOut: // these static pods would be rejected again if they were recreated
 		text := "lower the requests in the manifests of " + namedPods(ch.Node, p.Pods) + ", or make room on the node"
-		return []candidate{changing(Action{Kind: Manual, Text: text, Pods: ch.evict.podsOf(p.Pods)})}
+		return []candidate{changing(ch.choosing(Action{Kind: Manual, Text: text, Pods: ch.evict.podsOf(p.Pods)}, roomFields...))}
 	case admission.Overcommitted:
 		return ch.candidatesForFullNode(p)
 	case admission.WholeCores:
@@ -246,9 +246,9 @@ func (ch readmissionCheck) takeTheRisk(p problem.Problem) candidate {
 	switch {
 	case !ch.Node.Kubelet.Running: // without a kubelet, pods can neither start nor leave
 	case slices.ContainsFunc(p.Pods, ch.hasStarted):
-		c.note = "to make a restart safe, " + ch.evict.howToVacate(p.Pods)
+		c.note.text = "to make a restart safe, " + ch.evict.howToVacate(p.Pods)
 	default:
-		c.note = "to make a restart safe, first wait until " + podsHave(ch.Node, p.Pods, "started")
+		c.note.text = "to make a restart safe, first wait until " + podsHave(ch.Node, p.Pods, "started")
 	}
 	return c
 }
@@ -268,15 +268,15 @@ func (ch readmissionCheck) candidatesForFullNode(p problem.Problem) []candidate 
 		// Making room has the price of a loss. If it were cheaper, the search would solve other problems by overfilling the node.
 		// It is cheaper only if a static pod is at risk, because that pod cannot move to another node.
 		steps := append(edits, ch.startDespite(p)...)
-		return append(all, candidate{actions: steps, note: noteWithoutRoom, loses: !hasStaticPod, concedes: true})
+		return append(all, candidate{actions: steps, note: note{text: noteWithoutRoom}, loses: !hasStaticPod, concedes: true})
 	}
 	// The machine is too small for all pods, or the user has chosen one of these fields with --set.
 	const advice = "lower the reservations, or raise the limit on pods"
 	if hasStaticPod {
-		all = append(all, givingUp(Action{Kind: Manual, Text: "leave room for the static pods: " + advice}))
+		all = append(all, givingUp(ch.choosing(Action{Kind: Manual, Text: "leave room for the static pods: " + advice}, roomFields...)))
 	}
 	for _, loss := range ch.lossCandidates(p) {
-		all = append(all, loss.noting("to keep more pods, first "+advice))
+		all = append(all, loss.noting("to keep more pods, first "+advice+ch.flagsReminder(roomFields...)))
 	}
 	return all
 }

@@ -167,7 +167,7 @@ func (co corrector) overcommitment(resource, reserved, capacity string) configFa
 	modestAmounts := map[string]string{"cpu": "1", "memory": "1Gi"}
 	if modest := modestAmounts[resource]; modest != "" {
 		lower := changing(co.edit.setText(field, modest))
-		f.corrections = []candidate{lower.noting("any other amount that leaves room for the pods works too")}
+		f.corrections = []candidate{lower.noting("any other amount that leaves room for the pods works too" + co.flagsReminder(field))}
 	}
 	f.corrections = append(f.corrections, givingUp(co.edit.remove(field)))
 	return f

@@ -90,7 +90,7 @@ func (ch returningPodsCheck) candidates(p problem.Problem) (all []candidate) {
 		steps = append([]Action{ch.startOrRestart()}, steps...)
 	}
 	const why = "ckpt cannot prevent this, because a device plugin can register only with a running kubelet"
-	return append(all, candidate{actions: steps, note: why, letsLossHappen: true})
+	return append(all, candidate{actions: steps, note: note{text: why}, letsLossHappen: true})
 }
 
 // returningPodsGap returns a gap if pods with extended resources will return to a node without a device file, and it is

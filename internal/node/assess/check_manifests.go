@@ -37,8 +37,9 @@ func (ch missingManifestsCheck) describe(p problem.Problem) Problem {
 }
 
 // candidates returns the only solution for static pods without a directory of manifests: the operator sets staticPodPath.
-func (missingManifestsCheck) candidates(problem.Problem) []candidate {
-	return []candidate{changing(Action{Kind: Manual, Text: "set staticPodPath to the directory with their manifests"})}
+func (ch missingManifestsCheck) candidates(problem.Problem) []candidate {
+	set := Action{Kind: Manual, Text: "set staticPodPath to the directory with their manifests"}
+	return []candidate{changing(ch.choosing(set, "staticPodPath"))}
 }
 
 func podsLackingManifest(inv *inventory.Inventory) (pods []startup.Holder) {

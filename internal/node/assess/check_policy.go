@@ -72,7 +72,8 @@ func (ch policyTurnedOffCheck) candidates(p problem.Problem) []candidate {
 	turnOn := ch.command.undoing(p.Field+"="+p.Is, ch.edit.set(p.Field, p.Was))
 	if isDamaged {
 		const keepOff = "to keep the policy off and accept that the kubelet no longer pins these pods"
-		turnOn.note = note{keepOff, []Action{ch.fixAction(p).allowingLoss()}}.String()
+		turnOn.note = note{keepOff, []Action{ch.fixAction(p).allowingLoss()}}
+		turnOn.noteIsAlternative = true
 	}
 	turnOn.actions[0].note = "if an NRI plugin or the DRA driver dra.cpu pins these pods, leave the policy off"
 	return slices.Concat([]candidate{turnOn}, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
@@ -108,7 +109,7 @@ func (ch policyChangeCheck) candidates(p problem.Problem) []candidate {
 	}
 	undo := ch.command.undoing(p.Field+"="+p.Is, ch.edit.set(p.Field, p.Was))
 	if pods := filter(p.Pods, ch.mayRun); len(pods) > 0 {
-		undo.note = podsHave(ch.Node, pods, pinningPolicies[p.File].holds) + "; " + undo.note
+		undo.note.text = podsHave(ch.Node, pods, pinningPolicies[p.File].holds) + "; " + undo.note.text
 	}
 	return ch.standardCandidates(p, undo)
 }

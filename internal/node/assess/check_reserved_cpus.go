@@ -60,7 +60,7 @@ func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 				edits[i] = ch.command.undoing(change, set)
 			case set.Field == p.Field:
 				set.Text = "reserve CPUs that no pod uses: " + set.Text
-				edits[i] = changing(set).noting(ch.command.noteOnSafeChange(change))
+				edits[i] = candidate{actions: []Action{set}, note: ch.command.noteOnSafeChange(change)}
 			}
 		}
 	}

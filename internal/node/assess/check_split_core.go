@@ -93,7 +93,7 @@ func (ch splitCoreCheck) candidates(p problem.Problem) (all []candidate) {
 	isOffered := func(c candidate) bool { return slices.ContainsFunc(choices, cpulist.Set(c.actions[0].Value).Equals) }
 	others := slices.DeleteFunc(ch.edit.reservedCPUEdits(cpuset.New(), len(ch.reservedCPUs())), isOffered)
 	for i := range others {
-		others[i].note = "the fault can return unless you reserve whole cores, so do that once enough cores are free"
+		others[i].note.text = "the fault can return unless you reserve whole cores, so do that once enough cores are free"
 	}
 	return append(all, ch.standardCandidates(p, others...)...)
 }

@@ -146,10 +146,9 @@ func (ch unlistedPodsCheck) candidates(p problem.Problem) []candidate {
 func (ch unlistedPodsCheck) restartAfterAcceptedLoss(p problem.Problem) candidate {
 	restart := ch.cleanUpAfter(p)
 	if restart == nil {
-		return candidate{note: "the accepted loss needs no clean-up once the kubelet runs", letsLossHappen: true}
+		return candidate{note: note{text: "the accepted loss needs no clean-up once the kubelet runs"}, letsLossHappen: true}
 	}
-	note := "once the kubelet runs: " + inOneLine(restart)
-	return candidate{actions: asAlternatives(restart...), note: note, letsLossHappen: true}
+	return candidate{actions: asAlternatives(restart...), note: note{"once the kubelet runs", restart}, letsLossHappen: true}
 }
 
 // recoverEntries returns the candidate for claims or devices that the kubelet has already forgotten. A restart does not
@@ -169,6 +168,8 @@ func (ch unlistedPodsCheck) recoverEntries(p problem.Problem) candidate {
 // copy back. If the kubelet still runs, the alternative without a copy is a check with the list of pods, or a drain.
 // Otherwise it is a restart of the pods.
 func (ch unlistedPodsCheck) askForCopy(p problem.Problem) candidate {
+	putBack := Action{Kind: RestoreFile, File: p.File, Text: putBackText(p.File)}
+	ifNoCopy := "if there is no such copy of " + p.File + ", "
 	withoutCopy := ch.startDespite(p)
 	when := "do this instead"
 	if ch.stops() {
@@ -177,15 +178,17 @@ func (ch unlistedPodsCheck) askForCopy(p problem.Problem) candidate {
 	switch {
 	case ch.Node.Kubelet.Running && p.File == startup.AllocatedPods && ch.mayAskForPodListFirst():
 		// The loss of this file matters only if a resize is pending. That is rare, and the list shows it.
-		when = "check again with the list of pods, and follow the new advice"
-		withoutCopy = []Action{ch.command.verifyAt(atFiles).step().withPodList()}
+		again := ch.command.verifyAt(atFiles)
+		again.freshPodList, again.precedesSteps = true, true
+		ask := again.step()
+		return changing(append([]Action{putBack}, asAlternatives(ask)...)...).
+			noting(ifNoCopy + "check again with the list of pods, and follow the new advice: " + ask.Text)
 	case ch.Node.Kubelet.Running && ch.evict.drainMayHelp(p.Pods):
 		drain := []Action{ch.evict.drain()}
 		withoutCopy = startGuard{commands: ch.command}.guarded(append(drain, ch.evict.closingActions(drain)...))
 	}
-	putBack := Action{Kind: RestoreFile, File: p.File, Text: putBackText(p.File)}
 	actions := append([]Action{putBack}, asAlternatives(withoutCopy...)...)
-	return candidate{actions: actions, note: "if there is no such copy of " + p.File + ", " + when + ": " + inOneLine(withoutCopy)}
+	return candidate{actions: actions, note: note{ifNoCopy + when, withoutCopy}}
 }
 
 // putBackText returns the instruction to restore state files. An older copy would be valid, but would lack running pods.

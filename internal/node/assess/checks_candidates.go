@@ -115,7 +115,9 @@ func (ch checker) lossCandidates(p problem.Problem) (all []candidate) {
 // lastResort returns the candidate for a problem that no other solves. It asks the operator to find the cause, or to
 // correct the configuration.
 func (ch checker) lastResort(p problem.Problem) candidate {
-	ask := Action{Kind: Manual, Text: "find the cause with " + ch.command.verify() + " --steps"}
+	verify := ch.command.verifyAt(here)
+	verify.args += " --steps"
+	ask := verify.stepToAsk("find the cause with ")
 	if isConfigProblem(p) {
 		ask = ch.edit.manualCorrection(p)
 	}
@@ -154,12 +156,13 @@ func (ch checker) gapActions(p problem.Problem) []Action {
 		return nil
 	}
 	g := ch.blockingGap()
-	instruction := "correct this first: " + g.Err.Error()
-	if ch.Node.Collected {
+	if ch.Node.Collected && g.Next == "" {
 		// The archive's sender can put any text into g.Err, so it must not become an instruction. g.Next is ckpt's own text.
-		instruction = ch.command.verifyOnNode()
+		ask := ch.command.verifyAt(onNodeItself).stepToAsk("")
+		ask.File = g.Path
+		return []Action{ask}
 	}
-	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, instruction), isManualEdit: g.Next == "" && !ch.Node.Collected}}
+	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, "correct this first: "+g.Err.Error()), isManualEdit: g.Next == ""}}
 }
 
 // hasConfigError reports whether the kubelet refuses its configuration, which then has to be corrected before the state
@@ -265,8 +268,8 @@ func (ch checker) releaseFlagForFix(p problem.Problem) string {
 	isPartialCopy := ch.Copied && ch.lacksLiveEvidence()
 	if isPartialCopy && !knowsInstalled && !ch.Planned {
 		// The user plans no change, so any --kubelet merely states the installed release, which the copy does not show.
-		// ckpt fix runs on the node, and finds the release there.
-		return ""
+		// ckpt fix runs on the node, and normally finds the release there.
+		return ch.command.keptReleaseFlag(ch.Start.Release)
 	}
 	switch flag := ch.command.releaseFlag(); {
 	case flag != "":

@@ -62,6 +62,11 @@ func (r *Result) VerifyCommand() string {
 	return r.mainChecker().command.verify()
 }
 
+// KeptReleaseFlag returns the user's --kubelet with a space before it, if a check of the stopped kubelet needs that flag.
+func (r *Result) KeptReleaseFlag() string {
+	return r.mainChecker().command.keptReleaseFlag(r.Main.Release)
+}
+
 // OutcomeOfFiles returns the worst outcome of the named state files on the node of r.
 func (r *Result) OutcomeOfFiles(files []string) (Outcome, error) {
 	worst := Good

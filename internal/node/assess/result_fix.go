@@ -17,8 +17,11 @@ import (
 
 // FixOptions say how far ckpt fix may go.
 type FixOptions struct {
-	Flags, PodList string    // see Options
-	Dir            *NamedDir // see Options
+	// Flags, PodList, Versions and Dir are as in Options.
+	Flags    NodeFlags
+	PodList  string
+	Versions []string
+	Dir      *NamedDir
 	// AllowLoss is the flag --allow-loss: the user accepts changes that take something from pods.
 	AllowLoss bool
 	// Boot limits the changes to those without which the kubelet does not start.
@@ -46,7 +49,7 @@ type Fix struct {
 // start, or it frees unused entries to make room for pods. A harmless one, such as rebuilding a missing file, stays if it
 // may protect running pods. But --boot keeps none, because it is limited to the changes that are needed.
 func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, error) {
-	question := Options{Flags: o.Flags, PodList: o.PodList, Dir: o.Dir, plansFix: true, plansLoss: o.AllowLoss}
+	question := Options{Flags: o.Flags, PodList: o.PodList, Versions: o.Versions, Dir: o.Dir, plansFix: true, plansLoss: o.AllowLoss}
 	if len(o.Files) == 1 {
 		question.File = o.Files[0]
 	}
@@ -294,7 +297,7 @@ func (f *Fix) Readmission() (losses, prevention []string) {
 	if losses != nil {
 		for _, a := range newSearch(ch.Scenario).solve().actions {
 			if a.edit != nil || a.makesRoom {
-				prevention = addOnce(prevention, a.Text+reloadAfterEditOf(a.File))
+				prevention = addOnce(prevention, a.Text+ch.flagsReminder(a.Field)+reloadAfterEditOf(a.File))
 			}
 		}
 	}

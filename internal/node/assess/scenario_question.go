@@ -27,10 +27,8 @@ type Options struct {
 	Dir *NamedDir
 	// LastResort adds the deletion of a refused file as the last item of [Advice.Instead], as deprecated callers expect.
 	LastResort bool
-	// Flags are the flags with which another command finds this node, with a space before each. PortableFlags are those
-	// of them that mean the same on the node itself.
-	Flags, PortableFlags string
-	// PodList is the value of --pods. That flag is not part of Flags, PortableFlags or Question.
+	Flags      NodeFlags
+	// PodList is the value of --pods. That flag is not part of Flags or Question.
 	PodList string
 	// Versions are the values of --kubelet as the user typed them, which may be with a patch number.
 	Versions []string
@@ -50,7 +48,7 @@ type Options struct {
 type NamedDir struct {
 	// Path is the node's root directory. File is the path of the state file that is asked about, or "".
 	Path, File string
-	// Flags are like Options.Flags, but without --root.
+	// Flags are like NodeFlags.Local, but without --root.
 	Flags string
 	Sudo  bool
 }

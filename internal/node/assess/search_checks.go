@@ -6,7 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
 
-// addChecks guards the starts in the solution for the plan t, and in the actions of each of its problems.
+// addChecks guards the starts in the solution for the plan t, and in the actions of each of its problems. The steps
+// are then complete, so each ckpt command gets the edits that precede it.
 func (out *solution) addChecks(t *trial) {
 	unchanged := t.search.node
 	acceptsLoss := slices.ContainsFunc(t.steps, func(st step) bool { return st.letsLossHappen || st.deletesNeededFile() })
@@ -19,9 +20,10 @@ func (out *solution) addChecks(t *trial) {
 		expectsBad:   acceptsLoss || keepsDamagedFile,
 		needsPodList: slices.ContainsFunc(out.actions, Action.isCheck),
 	}
-	out.actions = guard.guarded(t.withFixAfterEviction(out.actions, guard.needsPodList))
+	out.actions = withCurrentFlags(guard.guarded(t.withFixAfterEviction(out.actions, guard.needsPodList)))
 	for i := range out.problems {
-		out.problems[i].Actions = guard.guarded(t.withFixAfterEviction(out.problems[i].Actions, guard.needsPodList))
+		own := guard.guarded(t.withFixAfterEviction(out.problems[i].Actions, guard.needsPodList))
+		out.problems[i].Actions = asPartOf(out.actions, own...)
 	}
 }
 

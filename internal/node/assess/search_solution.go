@@ -203,7 +203,7 @@ func (out *solution) addProblems(t *trial, fix, closing []Action) {
 func (out *solution) addAlternatives(best *trial, i int, described *Problem) {
 	advised, withReload := best.steps[i], best.search.node.command.withReload
 	ownAlternatives := filter(advised.actions, func(a Action) bool { return a.Instead })
-	out.actions = append(out.actions, ownAlternatives...)
+	out.actions = append(out.actions, asPartOf(best.procedure(), ownAlternatives...)...)
 	for _, c := range advised.candidates {
 		mayBeOffered := c.alternativeIntro != ""
 		// No two candidates of a problem have the same introduction, so it identifies the one that was chosen.
@@ -215,7 +215,7 @@ func (out *solution) addAlternatives(best *trial, i int, described *Problem) {
 	if slices.ContainsFunc(advised.actions, Action.bringsCPUsOnline) {
 		const onPurpose = "if the CPUs are offline on purpose, "
 		offline := best.search.alternativeWithCPUsOffline(best)
-		out.offer(described, onPurpose+"do this instead", withReload(offline))
+		out.offer(described, onPurpose+"do this instead", withCurrentFlags(withReload(offline)))
 		if otherSteps := slices.DeleteFunc(best.actions(), Action.bringsCPUsOnline); offline != nil && inOneLine(offline) == inOneLine(otherSteps) {
 			described.note = note{text: onPurpose + "skip the step that brings them online"}
 		}
@@ -262,7 +262,11 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 	ownSteps := filter(t.steps, func(st step) bool { return idOf(st.Problem) == idOf(o.Problem) })
 	notes := addOnce(nil, d.note.text)
 	for _, st := range ownSteps {
-		notes = addOnce(notes, st.note)
+		taken := t.procedure()
+		if st.noteIsAlternative {
+			taken = slices.DeleteFunc(taken, st.has)
+		}
+		notes = addOnce(notes, note{st.note.text, asPartOf(taken, st.note.actions...)}.String())
 	}
 	d.note.text = strings.Join(notes, "; ")
 	d.Actions = plan{steps: ownSteps}.actions()

@@ -12,7 +12,7 @@ func TestStepsOfOneProblemDoNotRepeatANote(t *testing.T) {
 	o := obstacle{Problem: problem.Problem{Code: finding.MemoryInUse.Code}, at: x.node}
 	advised := &trial{search: x}
 	for _, note := range []string{"first", "second", "", "second", "first"} {
-		advised.steps = append(advised.steps, step{obstacle: o, candidate: candidate{note: note}})
+		advised.steps = append(advised.steps, step{obstacle: o, candidate: changing().noting(note)})
 	}
 	if got, want := advised.describe(o, nil).note.text, "first; second"; got != want {
 		t.Errorf("note %q, want %q", got, want)

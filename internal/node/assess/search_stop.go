@@ -60,8 +60,8 @@ const never = math.MaxInt
 
 // firstRiskyStart returns the index of the first step after which a failing kubelet could start at a risk that the later steps remove.
 func (t *trial) firstRiskyStart(actions []Action) int {
-	steps := t.search.node.command.withOtherSettings(actions)
-	steps = inOrder(filter(steps, func(a Action) bool { return !a.Instead }))
+	steps := inOrder(filter(actions, func(a Action) bool { return !a.Instead }))
+	steps = t.search.node.command.withOtherSettings(steps)
 	for i, a := range steps {
 		// A drain needs a kubelet that has started, and the later phases stop or start the kubelet themselves.
 		if a.preparesDrain() || a.Kind == Drain || a.includesStop || a.phase() > editing {
@@ -80,11 +80,12 @@ func (out *solution) addNotesForTalos(t *trial) {
 	if t.search.node.Node.Kubelet.Running && slices.ContainsFunc(out.actions, func(a Action) bool { return a.phase() == repairing }) {
 		out.addNote("ckpt fix does not write beside a running kubelet, and Talos cannot stop its kubelet. " + repairBesideTalosKubelet(t.prepared))
 	}
+	steps := t.search.node.command.withOtherSettings(out.actions)
 	for _, when := range []phase{reviving, editing} {
 		isEdit := func(a Action) bool {
 			return a.phase() == when && a.File == "" && a.editsSettings()
 		}
-		if len(instructionTexts(filter(out.actions, isEdit))) > 1 {
+		if len(instructionTexts(filter(steps, isEdit))) > 1 {
 			out.addNote("Talos restarts the kubelet whenever its settings change, so apply consecutive edits together, in one patch")
 		}
 	}

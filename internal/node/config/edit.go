@@ -35,7 +35,7 @@ func (s Source) Edited(edits []Edit, releases []string) Source {
 		}
 		switch {
 		case e.Place.Flag != "":
-			s.Line = s.Line.edited(e)
+			s.Line = s.Line.Edited(e)
 		case e.Place.File != "":
 			byFile[e.Place.File] = append(byFile[e.Place.File], c)
 		}
@@ -111,99 +111,6 @@ func (f File) tree() (tree map[string]any) {
 	}
 	return tree
 }
-
-// edited returns the command line with an edit applied to its flag. The edit sets the whole flag or one key of it, or
-// removes that if its value is "null". What is left of the flag moves to the end of the line.
-func (l Line) edited(e Edit) Line {
-	flag := e.Place.Flag
-	removes := e.Value == "null"
-	_, key, isKey := e.Place.Split(e.Field)
-	var values []string
-	switch {
-	case isKey && removes:
-		values = l.pairsWithout(flag, key)
-	case isKey:
-		values = append(l.pairsWithout(flag, key), FlagPair(flag, key, e.Value))
-	case removes:
-		return l.Without(flag)
-	default:
-		values = []string{FlagValue(flag, e.Value)}
-	}
-	l = l.Without(flag)
-	if len(values) == 0 { // the edit removed the only key
-		return l
-	}
-	return l.With(flag + "=" + strings.Join(values, ","))
-}
-
-// pairsWithout returns the key=value pairs that the line gives to a flag such as "--system-reserved", except those for
-// key.
-func (l Line) pairsWithout(flag, key string) (pairs []string) {
-	keyAndSeparator := FlagPair(flag, key, "") // such as "cpu="
-	for _, f := range l.Flags() {
-		if "--"+f.Name != flag {
-			continue
-		}
-		for pair := range strings.SplitSeq(f.Value, ",") {
-			if pair != "" && !strings.HasPrefix(strings.TrimSpace(pair), keyAndSeparator) {
-				pairs = append(pairs, pair)
-			}
-		}
-	}
-	return pairs
-}
-
-// Without returns the command line without arg. If arg names a flag, such as "--max-pods", or is the value of one, the
-// whole flag is removed with its value.
-func (l Line) Without(arg string) Line {
-	involvesArg := func(f Flag) bool { return f.IsNamed(arg) || slices.Contains(l.words[f.Start:f.End], arg) }
-	rest := l.withoutFlags(involvesArg)
-	rest.words = slices.DeleteFunc(rest.words, func(word string) bool { return word == arg }) // where it is no part of a flag
-	return rest
-}
-
-// withoutFlags returns a copy of the line without the flags that match, and without their values.
-func (l Line) withoutFlags(match func(Flag) bool) Line {
-	l.words = slices.Clone(l.words)
-	for _, f := range slices.Backward(l.Flags()) {
-		if match(f) {
-			l.words = slices.Delete(l.words, f.Start, f.End)
-		}
-	}
-	return l
-}
-
-// Unquoted returns the line without the quotes around the values of a flag such as "--max-pods", and whether there were
-// any. Such quotes reach the kubelet if no shell removes them, as with flags in the YAML file of k3s.
-func (l Line) Unquoted(flag string) (_ Line, hadQuotes bool) {
-	l.words = slices.Clone(l.words)
-	for _, f := range l.Flags() {
-		bare := strings.Trim(f.Value, `"'`)
-		isQuoted := f.Value == `"`+bare+`"` || f.Value == `'`+bare+`'`
-		if f.IsNamed(flag) && isQuoted {
-			lastWord := &l.words[f.End-1] // either VALUE or --flag=VALUE
-			*lastWord = strings.TrimSuffix(*lastWord, f.Value) + bare
-			hadQuotes = true
-		}
-	}
-	return l, hadQuotes
-}
-
-// Renamed returns a copy of the line in which each occurrence of flag is called newName instead. Both names include
-// their dashes.
-func (l Line) Renamed(flag, newName string) Line {
-	l.words = slices.Clone(l.words)
-	for _, f := range l.Flags() {
-		if f.IsNamed(flag) {
-			afterName := l.words[f.Start][len(flag):] // "=VALUE", or nothing
-			l.words[f.Start] = newName + afterName
-		}
-	}
-	return l
-}
-
-// IsNamed reports whether f is a flag such as "--max-pods", which may be written with underscores.
-func (f Flag) IsNamed(flag string) bool { return "--"+f.Name == strings.ReplaceAll(flag, "_", "-") }
 
 // Has reports whether a setting of the form NAME=VALUE is already in effect for the kubelet of a release, so that
 // [Source.Change] would change nothing.

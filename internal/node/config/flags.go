@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -65,6 +66,20 @@ func ParseLine(line string) (l Line, err error) {
 		l.words = l.words[1:]
 	}
 	return l.withPaths(), nil
+}
+
+// String returns the line as [ParseLine] reads it. ParseLine expands nothing, so few words need quotes.
+func (l Line) String() string {
+	quoted := slices.Clone(l.words)
+	for i, word := range quoted {
+		if word == "" || strings.ContainsAny(word, " \t\r\n'\"\\") {
+			quoted[i] = termtext.ShellWord(word)
+		}
+	}
+	if len(l.words) > 0 && !strings.HasPrefix(l.words[0], "-") { // this word must not be taken for the program's name
+		quoted = slices.Insert(quoted, 0, "kubelet")
+	}
+	return strings.Join(quoted, " ")
 }
 
 // withPaths returns the line with its fields, such as Config and RootDir, filled in from its flags. It does not
