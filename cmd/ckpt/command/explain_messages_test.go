@@ -42,6 +42,37 @@ func TestExitOfADriverIsExplained(t *testing.T) {
 	}
 }
 
+func TestDifferentMemoryStatesAreExplained(t *testing.T) {
+	const (
+		differ   = `"Memory states for the NUMA node and resource are different"`
+		totals   = ` field="TotalMemSize" TotalMemSize1=17179869184 TotalMemSize2=17179865088`
+		before   = `{"total":8192,"systemReserved":1024,"allocatable":7168,"reserved":0,"free":7168}`
+		now      = `{"total":8192,"systemReserved":2048,"allocatable":6144,"reserved":0,"free":6144}`
+		failure  = `"start memory manager error: [memorymanager] the expected machine state is different from the real one"`
+		inJSON   = `{"ts":1772528400000.1,"caller":"kubelet.go:1","msg":`
+		smaller  = "a NUMA node has 4 KiB less memory or hugepages than before"
+		reserved = "NUMA node 1 has 2 KiB of memory reserved, but had 1 KiB before"
+	)
+	for _, test := range []struct{ line, want string }{
+		{differ + totals, smaller},
+		{differ + ` logger="memory"` + totals, smaller},
+		{differ + strings.TrimSuffix(totals, "088") + ">", "a NUMA node has a different amount of memory or hugepages"},
+		{differ + ` node=1 resource="memory" memoryState1=` + before + ` memoryState2=` + now + ` field="SystemReserved"`, reserved},
+		{`"NUMA node and resource had different memory states" node=1 resource="memory" field="free" free1=1 free2=2`, "memory_manager_state does not match"},
+		{inJSON + differ + `,"v":0,"field":"TotalMemSize","TotalMemSize1":8192,"TotalMemSize2":4096}`, smaller},
+		{inJSON + differ + `,"v":0,"node":1,"resource":"memory","memoryState1":` + before + `,"memoryState2":` + now + `}`, reserved},
+	} {
+		wantFirstLine(t, test.line, exitBad, test.want)
+		log := logHeader + test.line + "\n" + logHeader + `"Failed to start ContainerManager" err=` + failure
+		if strings.HasPrefix(test.line, inJSON) {
+			log = test.line + "\n" + inJSON + `"Failed to start ContainerManager","err":` + failure + "}"
+		}
+		if said := wantFirstLine(t, log, exitBad, test.want); strings.Count(said, "  cause ") != 1 {
+			t.Errorf("want one cause for one failed start:\n%s", said)
+		}
+	}
+}
+
 func TestMissingActuatedRecordIsExplained(t *testing.T) {
 	const (
 		missing    = logHeader + `"Missing actuated resource record" pod="lab/web" container="app"` + "\n"

@@ -1,6 +1,7 @@
 package message
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -94,8 +95,14 @@ func deriveCPUDifference(v Values) {
 
 // deriveMemoryDifference sets {difference} to how a NUMA node differs from memory_manager_state: in its total, or else
 // in its reserved amount. If the message shows neither, it says only that the amounts differ.
+//
+// It also sets {numaNode}. If the totals differ, newer kubelets name neither the NUMA node nor the resource.
 func deriveMemoryDifference(v Values) {
-	resource := v.orOmitted("resource")
+	v["numaNode"] = "a NUMA node"
+	if v["node"] != "" {
+		v["numaNode"] = "NUMA node " + v["node"]
+	}
+	resource := cmp.Or(v["resource"], "memory or hugepages")
 	oldTotal, newTotal, hasTotals := v.numberPair("was", "is")
 	oldReserved, newReserved, hasReserved := v.numberPair("wasReserved", "isReserved")
 	switch {

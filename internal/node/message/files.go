@@ -70,6 +70,9 @@ var damagedFile = Topic{Title: "A state file is damaged", Effect: Stops, Codes: 
 
 var memoryCodes = codes(finding.MemoryChanged, finding.ReservedMemory, finding.SumsDiffer, finding.Interrupted)
 
+// memoryStatesDiffer ends with a gap, because a log can have the verbosity or the logger's name before the values.
+const memoryStatesDiffer = `"Memory states for the NUMA node and resource are different" {} `
+
 var changedMachine = Topic{Title: "The machine has changed", Effect: Stops, Entries: []Entry{{
 	ID:    "cpus-changed",
 	Texts: []Text{CPUsDiffer},
@@ -80,18 +83,19 @@ var changedMachine = Topic{Title: "The machine has changed", Effect: Stops, Entr
 	Codes: codes(finding.CPUsChanged, finding.ReservedCPUs, finding.Interrupted), Derive: deriveCPUDifference,
 }, {
 	ID: "memory-amounts-changed",
-	Texts: []Text{`"Memory states for the NUMA node and resource are different" node={node} resource="{resource}" {} ` +
+	Texts: []Text{memoryStatesDiffer + `node={node} resource="{resource}" {} ` +
 		`memoryState1={TotalMemSize:{was} SystemReserved:{wasReserved} Allocatable:{} ` +
 		`memoryState2={TotalMemSize:{is} SystemReserved:{isReserved} Allocatable:{}`,
-		`"Memory states for the NUMA node and resource are different" node={node} resource="{resource}" {} ` +
+		memoryStatesDiffer + `node={node} resource="{resource}" {} ` +
 			`memoryState1={"total":{was},"systemReserved":{wasReserved},"allocatable":{} ` +
-			`memoryState2={"total":{is},"systemReserved":{isReserved},"allocatable":{}`},
-	Says:  "NUMA node {node} {difference}",
+			`memoryState2={"total":{is},"systemReserved":{isReserved},"allocatable":{}`,
+		memoryStatesDiffer + `TotalMemSize1={was} TotalMemSize2={is}`},
+	Says:  "{numaNode} {difference}",
 	Cause: "the kubelet accepts no difference; possibly a reboot changed the amount of memory slightly, or hugepages or reservedMemory were changed",
 	Codes: memoryCodes, Derive: deriveMemoryDifference,
 }, {
 	ID:    "memory-changed",
-	Texts: []Text{MemoryDiffers},
+	Texts: []Text{MemoryDiffers, "NUMA node and resource had different memory states"},
 	Says:  "memory_manager_state does not match the machine's memory",
 	Cause: "possibly a reboot changed the amount of memory on a NUMA node slightly, or hugepages or reservedMemory were changed",
 	Codes: memoryCodes, Rank: Wrapper,
