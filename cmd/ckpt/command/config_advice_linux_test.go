@@ -109,6 +109,43 @@ func TestAdviceNamesTheFault(t *testing.T) {
 	}
 }
 
+func TestAdviceRemovesWhatCannotBeReserved(t *testing.T) {
+	knowRelease138(t)
+	const remove = "under systemReserved remove "
+	for title, test := range map[string]struct {
+		release string
+		make    func(*fakenode.Node)
+		want    []string
+	}{
+		"hugepages":     {"1.37", withFields("systemReserved: {hugepages-2Mi: 128Mi}"), []string{remove + "hugepages-2Mi\n"}},
+		"mistyped unit": {"1.37", withFields("systemReserved: {hugepages-2Mi: 128MB}"), []string{remove + "hugepages-2Mi\n"}},
+		"two resources": {"1.37", withFields("systemReserved: {example.com/gpu: '1', storage: 1Gi}"), []string{remove + "example.com/gpu and storage\n"}},
+		"bad page size": {"1.38", withFields("systemReserved: {hugepages-big: 128Mi}"), []string{remove + "hugepages-big\n"}},
+		"misspelt":      {"1.37", withFields("systemReserved: {pids: '100'}"), []string{remove + "pids\n", `set pid: "100"`}},
+		"only the unit": {"1.37", withFields("systemReserved: {ephemeral-storage: 1GB}"), []string{"set ephemeral-storage: 1G\n"}},
+		"drop-in": {"1.37", withDropIn("systemReserved: {hugepages-2Mi: 128Mi}"),
+			[]string{"90-site.conf " + remove + "hugepages-2Mi\n", "if systemReserved has no entry left"}},
+	} {
+		t.Run(title, func(t *testing.T) {
+			n, root := newFakeNode(t), t.TempDir()
+			n.Release = test.release
+			test.make(n)
+			n.Write(root)
+			says(t, "verify --root "+root, exitBad, test.want...)
+			newOperator(n, nil).followAdvice()
+		})
+	}
+	t.Run("flag", func(t *testing.T) {
+		o, root := newOperator(newFakeNode(t), nil), t.TempDir()
+		o.launcher = launchByK0s(true)(o.Node)
+		o.launcher.flags["--kube-reserved"] = "hugepages-2Mi=128Mi"
+		o.launcher.applyFlags()
+		o.Write(root)
+		says(t, "verify --root "+root, exitBad, "remove hugepages-2Mi from --kube-reserved\n", "if --kube-reserved has no entry left")
+		o.followAdvice()
+	})
+}
+
 func TestAdviceToAllowManyNUMANodesWarnsOfAHang(t *testing.T) {
 	for count, hangs := range map[int]bool{16: false, 34: true} {
 		n, root := newFakeNode(t), t.TempDir()

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -61,16 +62,29 @@ func (co corrector) correctionsForValue(p problem.Problem) (all []candidate) {
 	if meantField := co.correctMisspeltKey(p.Field); meantField != "" {
 		all = append(all, changing(co.edit.remove(p.Field), co.edit.setText(meantField, p.Was)))
 	}
+	if startup.IsUnreservable(co.Start.Release, p.Field) {
+		return append(all, co.reservationRemoval(p.Field))
+	}
 	if value := correctMistypedValue(p.Field, p.Was); value != "" && value != p.Was {
 		all = append(all, changing(co.edit.setText(p.Field, value)))
 	}
 	all = append(all, co.recordedPolicyEdits(p.Field)...)
-	// Removal is offered only for a policy option, which this release may simply lack. ckpt cannot tell whether the node
+	// Removal is also offered for a policy option, which this release may simply lack. ckpt cannot tell whether the node
 	// can do without any other setting.
 	if group, _, _ := strings.Cut(p.Field, "."); strings.HasSuffix(group, "PolicyOptions") {
 		all = append(all, givingUp(co.edit.remove(p.Field)))
 	}
 	return all
+}
+
+// reservationRemoval returns the candidate that removes field, an entry of kubeReserved or systemReserved.
+func (co corrector) reservationRemoval(field string) candidate {
+	removal, place := givingUp(co.edit.remove(field)), co.placeOf(field)
+	if main := co.Node.Source.Main; main == nil || place.File == main.Name {
+		return removal
+	}
+	group, _, _ := strings.Cut(field, ".")
+	return removal.noting("if " + cmp.Or(place.Flag, group) + " has no entry left, remove it too, because an empty value overrides the main configuration file")
 }
 
 // correctMisspeltKey takes a field of the form GROUP.KEY, and returns it with the key replaced by the most similar one

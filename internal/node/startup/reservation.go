@@ -129,6 +129,16 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 // reservable are the resources that all releases accept in kubeReserved and systemReserved.
 var reservable = []string{resourceCPU, resourceMemory, "ephemeral-storage", "pid"}
 
+// IsUnreservable reports whether field is an entry of kubeReserved or systemReserved that a release refuses with any amount.
+func IsUnreservable(release, field string) bool {
+	group, name, isEntry := strings.Cut(field, ".")
+	if !isEntry || (group != "kubeReserved" && group != "systemReserved") {
+		return false
+	}
+	_, err := parseReservedAmount(release, name, "0") // zero is valid for every resource that can be reserved
+	return err != nil
+}
+
 // parseReserved parses the amounts of kubeReserved or systemReserved. prefix is "kube" or "system". An invalid entry
 // fails the start, and an amount that overflows leaves the start undecided. In both cases, the resource's name is added
 // to bad.
