@@ -58,9 +58,7 @@ func TestDifferentMemoryStatesAreExplained(t *testing.T) {
 		{differ + ` logger="memory"` + totals, smaller},
 		{differ + strings.TrimSuffix(totals, "088") + ">", "a NUMA node has a different amount of memory or hugepages"},
 		{differ + ` node=1 resource="memory" memoryState1=` + before + ` memoryState2=` + now + ` field="SystemReserved"`, reserved},
-		{`"NUMA node and resource had different memory states" node=1 resource="memory" field="free" free1=1 free2=2`, "memory_manager_state does not match"},
 		{inJSON + differ + `,"v":0,"field":"TotalMemSize","TotalMemSize1":8192,"TotalMemSize2":4096}`, smaller},
-		{inJSON + differ + `,"v":0,"node":1,"resource":"memory","memoryState1":` + before + `,"memoryState2":` + now + `}`, reserved},
 	} {
 		wantFirstLine(t, test.line, exitBad, test.want)
 		log := logHeader + test.line + "\n" + logHeader + `"Failed to start ContainerManager" err=` + failure

@@ -70,8 +70,7 @@ var damagedFile = Topic{Title: "A state file is damaged", Effect: Stops, Codes: 
 
 var memoryCodes = codes(finding.MemoryChanged, finding.ReservedMemory, finding.SumsDiffer, finding.Interrupted)
 
-// memoryStatesDiffer ends with a gap, because a log can have the verbosity or the logger's name before the values.
-const memoryStatesDiffer = `"Memory states for the NUMA node and resource are different" {} `
+const memoryStatesDiffer = `"Memory states for the NUMA node and resource are different" `
 
 var changedMachine = Topic{Title: "The machine has changed", Effect: Stops, Entries: []Entry{{
 	ID:    "cpus-changed",
@@ -89,13 +88,13 @@ var changedMachine = Topic{Title: "The machine has changed", Effect: Stops, Entr
 		memoryStatesDiffer + `node={node} resource="{resource}" {} ` +
 			`memoryState1={"total":{was},"systemReserved":{wasReserved},"allocatable":{} ` +
 			`memoryState2={"total":{is},"systemReserved":{isReserved},"allocatable":{}`,
-		memoryStatesDiffer + `TotalMemSize1={was} TotalMemSize2={is}`},
+		memoryStatesDiffer + `{} TotalMemSize1={was} TotalMemSize2={is}`},
 	Says:  "{numaNode} {difference}",
 	Cause: "the kubelet accepts no difference; possibly a reboot changed the amount of memory slightly, or hugepages or reservedMemory were changed",
 	Codes: memoryCodes, Derive: deriveMemoryDifference,
 }, {
 	ID:    "memory-changed",
-	Texts: []Text{MemoryDiffers, "NUMA node and resource had different memory states"},
+	Texts: []Text{MemoryDiffers},
 	Says:  "memory_manager_state does not match the machine's memory",
 	Cause: "possibly a reboot changed the amount of memory on a NUMA node slightly, or hugepages or reservedMemory were changed",
 	Codes: memoryCodes, Rank: Wrapper,
