@@ -187,3 +187,11 @@ func TestOnlyOneManagerDoesNotHideTheRiskOfAnEdit(t *testing.T) {
 	serviceNode(t, "inactive dead", func(n *fakenode.Node) { n.ReplaceText(fakenode.MemoryFile, "sidecar", "sidecat") })
 	says(t, "fix --yes --reseal --root host --only memory /var/lib/kubelet/"+fakenode.MemoryFile, exitBad, "prod/cache-0", "--allow-loss")
 }
+
+func TestCheckOfAStoppedKubeletFollowsTheAdvisedFlags(t *testing.T) {
+	serviceNode(t, "inactive dead", func(n *fakenode.Node) {
+		n.Others[kubeletUnit] = "[Service]\nExecStart=/usr/bin/docker start -a kubelet\n"
+	})
+	saysInOrder(t, "fix --yes --root host --only cpu --kubelet 1.37 --kubelet-flags=--reserved-cpus=0-3", "the kubelet is stopped",
+		"follow the advice above", "sudo ckpt verify --root host --kubelet-flags --reserved-cpus=0-1 --kubelet 1.37\n", "start the kubelet")
+}

@@ -43,6 +43,14 @@ func TestAdviceEndsWell(t *testing.T) {
 			randomOperator(t, s, distributions[seed%len(distributions)], r).followAdvice()
 		})
 	}
+	t.Run("given flags", followWithGivenFlags)
+	for seed := range effort.Times(5) {
+		t.Run(fmt.Sprint("given flags, seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			s := fakenode.Situation{Make: func(n *fakenode.Node) { n.StartContainers() }}
+			randomOperator(t, s, launchInDocker, rand.New(rand.NewPCG(uint64(seed), 6))).followAdvice()
+		})
+	}
 }
 
 func oneOf[T any](r *rand.Rand, all []T) T { return all[r.IntN(len(all))] }

@@ -22,6 +22,8 @@ type launcher struct {
 	flags      map[string]string
 	flagPlace  string
 	writeFlags func(args []string)
+	// hiddenArgs is the kubelet's command line if no file of the node shows it.
+	hiddenArgs []string
 	// configFile gets the fields for which advice names configPlace, and no file.
 	configFile, configPlace string
 	// isTalos is set for Talos, and isEdited once an edit has made it write configFile again.

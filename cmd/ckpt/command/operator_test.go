@@ -69,7 +69,7 @@ func (o *operator) followAdvice() {
 	for range 4 {
 		said, isBad := o.verify()
 		o.requireCompleteSteps(said)
-		state := fmt.Sprint(o.Files, o.Config, o.Others, o.Offline, o.machine, o.Pods, o.question)
+		state := fmt.Sprint(o.Files, o.Config, o.Others, o.Offline, o.machine, o.Pods, o.wholeQuestion())
 		switch {
 		case promised && !isBad && !said.Good:
 			o.T.Fatalf("simulated advice has ended in an unknown answer:\n%s", &o.log)
@@ -115,7 +115,7 @@ func (o *operator) cpuPolicy() string {
 // said is the present answer without --strict.
 func (o *operator) requireNoNewWarning(said advice, warned []string) {
 	o.inTree(o.kubeletRuns, func(dir string) {
-		code, out, _ := runCkpt(append([]string{"verify", "--root", dir, "--strict"}, o.question...)...)
+		code, out, _ := runCkpt(append([]string{"verify", "--root", dir, "--strict"}, o.wholeQuestion()...)...)
 		if strings.Contains(out, "is not pinned to NUMA nodes until") { // no step recreates a pod only to pin it
 			warned = append(warned, "assignment-missing")
 		}
@@ -180,7 +180,7 @@ func (o *operator) inTree(kubeletRuns bool, use func(dir string)) {
 
 func (o *operator) verify() (said advice, isBad bool) {
 	o.inTree(o.kubeletRuns, func(dir string) {
-		code, out, errs := runCkpt(append([]string{"verify", "--root", dir, "-o", "json"}, o.question...)...)
+		code, out, errs := runCkpt(append([]string{"verify", "--root", dir, "-o", "json"}, o.wholeQuestion()...)...)
 		var answer struct {
 			Answers  []advice
 			Kubelets []struct{ Starts bool }
@@ -197,7 +197,7 @@ func (o *operator) verify() (said advice, isBad bool) {
 			}
 		}
 		fmt.Fprintf(&o.log, "verify %q, kubelet runs: %t\n%s\n  causes %q\n  costs %q\n  fix %q\n",
-			o.question, o.kubeletRuns, said.Answer, said.Causes, said.Costs, said.Fix)
+			o.wholeQuestion(), o.kubeletRuns, said.Answer, said.Causes, said.Costs, said.Fix)
 	})
 	return said, isBad
 }
@@ -265,8 +265,12 @@ func hasUID(pods []assess.Pod, uid string) bool {
 
 // argsOf returns the arguments of ckpt in a printed line.
 func (o *operator) argsOf(line string) []string {
-	args := strings.Fields(line)
+	args, err := config.SplitShellWords(line)
+	if err != nil {
+		o.T.Fatalf("%s: %v", line, err)
+	}
 	args = args[slices.Index(args, "ckpt")+1:]
+	o.requireRealFlags(args)
 	if i := slices.Index(args, "-"); i >= 0 { // kubectl lists the pods again
 		args[i] = o.question[slices.Index(o.question, "--pods")+1]
 	}

@@ -61,7 +61,8 @@ func (o *operator) requireReloads(said advice) {
 		if isReload(a) && !isEdited {
 			o.T.Errorf("systemd is reloaded although no unit was edited:\n%s", &o.log)
 		}
-		isEdited = !isReload(a) && (isEdited || strings.Contains(a.File, "/systemd/system/"))
+		mayBeInUnit := o.givesFlags() && strings.Contains(a.Text, o.launcher.flagPlace)
+		isEdited = !isReload(a) && (isEdited || strings.Contains(a.File, "/systemd/system/") || mayBeInUnit)
 	}
 	if isEdited {
 		o.T.Errorf("a unit is edited, and systemd is not reloaded in time:\n%s", &o.log)

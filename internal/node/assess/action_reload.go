@@ -29,7 +29,8 @@ func (cmd commands) withReload(actions []Action) (all []Action) {
 func (cmd commands) editsUnit(a Action) bool {
 	isEdit := a.editsSettings() || a.isManualEdit
 	// If no file is named for a flag, the operator may well put it into the unit.
-	isFlagOfUnit := a.Flag != "" && a.File == "" && cmd.Node.Service != "" && cmd.Node.GeneratedFrom == ""
+	hasNoFileForFlag := (a.Flag != "" && a.File == "") || (a.choosesFlag && cmd.Node.FlagFile(a.Flag) == "")
+	isFlagOfUnit := hasNoFileForFlag && cmd.Node.Service != "" && cmd.Node.GeneratedFrom == ""
 	return isEdit && !a.Instead && (node.IsUnitFile(a.File) || isFlagOfUnit)
 }
 
