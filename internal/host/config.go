@@ -32,7 +32,9 @@ func (r *reader) readConfig(line config.Line) error {
 		line = r.moveGatesToFlag(line)
 	}
 	r.readSource(line)
-	r.snap.Overridden = r.readOverriddenConfig()
+	if own := r.readOverriddenSource(); own != nil {
+		r.snap.OverriddenSource, r.snap.Overridden = *own, new(own.Config())
+	}
 	r.findRuntime()
 	r.learnVendorGates()
 	// OwnSource keeps the files and flags as they are now, because applySettings changes Source.
@@ -56,9 +58,9 @@ func (r *reader) readSource(line config.Line) {
 	}
 }
 
-// readOverriddenConfig returns the node's own configuration if the user has given other files or flags in its place. It
+// readOverriddenSource returns the node's own configuration if the user has given other files or flags in its place. It
 // returns nil if a part of that configuration is unknown, because the user's options then describe the node as it is.
-func (r *reader) readOverriddenConfig() *config.Config {
+func (r *reader) readOverriddenSource() *config.Source {
 	if !r.opts.isConfigOverridden() {
 		return nil
 	}
@@ -75,8 +77,7 @@ func (r *reader) readOverriddenConfig() *config.Config {
 	if own.snap.Gaps.Has(gap.Config) {
 		return nil
 	}
-	overridden := own.snap.Source.Config()
-	return &overridden
+	return &own.snap.Source
 }
 
 // learnVendorGates records the configured feature gates that upstream Kubernetes lacks, if the kubelet is running with this

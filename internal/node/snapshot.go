@@ -32,8 +32,9 @@ type Snapshot struct {
 	Source, OwnSource config.Source
 	Configured        config.Config
 	// Overridden is the node's own configuration if the caller has replaced it, as with --config. It is nil otherwise, or
-	// if that configuration is unknown.
-	Overridden *config.Config
+	// if that configuration is unknown. OverriddenSource is what Overridden was loaded from.
+	Overridden       *config.Config
+	OverriddenSource config.Source
 	// AskedGates are the feature gates in Configured that come from the caller rather than from the node.
 	AskedGates map[string]bool
 	// SkippedRelease is the release after the node's own, if the caller has asked about it and ckpt does not know it.

@@ -141,7 +141,7 @@ func TestAdviceRemovesWhatCannotBeReserved(t *testing.T) {
 		o.launcher.flags["--kube-reserved"] = "hugepages-2Mi=128Mi"
 		o.launcher.applyFlags()
 		o.Write(root)
-		says(t, "verify --root "+root, exitBad, "remove hugepages-2Mi from --kube-reserved\n", "if --kube-reserved has no entry left")
+		says(t, "verify --root "+root, exitBad, "remove hugepages-2Mi from --kube-reserved (and remove that flag if it is then empty)\n")
 		o.followAdvice()
 	})
 }

@@ -116,18 +116,28 @@ func TestPrintedCommandsFollowTheEditsOfFlags(t *testing.T) {
 			line: "verify --root ROOT --set cpuManagerPolicyOptions.strict-cpu-reservation=true",
 			want: []string{"repeat the flag", "only=false --cpu-manager-policy-options=strict-cpu-reservation=true'"}},
 		"a value to correct": {change: withEmptyFile, flags: "--max-pods=x", line: "verify --root ROOT",
-			want: []string{"make the same change in --kubelet-flags\n", "--kubelet-flags --max-pods=x "}},
+			want: []string{"make the same change in --kubelet-flags", "--kubelet-flags --max-pods=x "}},
 		"making room": {change: inDocker, flags: "--max-pods=2", line: "verify --root ROOT",
-			want: []string{"make room", "put any new value of --max-pods into --kubelet-flags too\n", "daemon-reload"}},
+			want: []string{"make room", "put any new value of --max-pods into --kubelet-flags", "daemon-reload"}},
 		"no configuration file": {change: func(n *fakenode.Node) { n.Config = nil }, flags: "--reserved-cpus=0-1", line: "verify --root ROOT --only cpu",
 			want: []string{"in the kubelet's command line set --cpu-manager-policy=static"}},
 		"a release that only the container shows": {change: onTalos, flags: "--reserved-cpus=0-1", line: "verify --root ROOT --set reservedSystemCPUs=0-3",
-			want: []string{"ckpt verify --root ROOT --kubelet-flags --reserved-cpus=0-3 --kubelet 1.37\n"}, unsaid: applySettings},
+			want: []string{"ckpt verify --kubelet-flags --reserved-cpus=0-3 --kubelet 1.37\n"}, unsaid: applySettings},
 		"the node's own flags": {change: inUnit, flags: "--cpu-manager-policy=static", line: "verify --root ROOT --set cpuManagerPolicy=none",
 			want: []string{"ckpt fix --root ROOT --kubelet-flags --cpu-manager-policy=none\n"}, unsaid: applySettings},
 		"other settings": {change: inUnit, flags: "--cpu-manager-policy=static",
 			line: "verify --root ROOT --config /new.yaml --set cpuManagerPolicy=none --set maxPods=60",
 			want: []string{"in /new.yaml set maxPods: 60", applySettings, "set --cpu-manager-policy=none", "daemon-reload", "ckpt fix"}},
+		"a copy of the configuration": {change: func(n *fakenode.Node) { inUnit(n); n.Others["new.yaml"] = toJSON(n.Config) },
+			flags: "--cpu-manager-policy=static", line: "verify --root ROOT --config /new.yaml --set reservedSystemCPUs=0-3",
+			want: []string{"in /new.yaml set", "have the edited values too", "ckpt verify"}, unsaid: applySettings},
+		"an edit that ends the difference": {change: func(n *fakenode.Node) { withEmptyFile(n); inUnit(n) },
+			flags: "--reserved-cpus=0-3", line: "verify --root ROOT", want: []string{"set --reserved-cpus=0-1", "ckpt fix"}, unsaid: applySettings},
+		"other flags before the drain": {change: func(n *fakenode.Node) { inUnit(n); addBrace(n, fakenode.CPUFile) },
+			flags: "--cpu-manager-policy=static --max-pods=50", line: "verify --root ROOT --set cpuManagerPolicy=none",
+			want: []string{applySettings, "ckpt fix", "kubectl drain"}},
+		"assumed gates": {change: withEmptyFile, line: "verify --root ROOT --gates CPUManagerPolicyAlphaOptions=true",
+			want: []string{"--kubelet-flags '' --gates", "already has the feature gates"}},
 		"a repair before the drain": {change: func(n *fakenode.Node) { inUnit(n); addBrace(n, fakenode.CPUFile) },
 			flags: "--cpu-manager-policy=static", line: "verify --root ROOT --set cpuManagerPolicy=none",
 			want: []string{"--kubelet-flags --cpu-manager-policy=static\n", "kubectl drain", "--kubelet-flags --cpu-manager-policy=none\n"}},
@@ -156,4 +166,13 @@ func TestPrintedCommandsFollowTheEditsOfFlags(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestStepToOneOfManyNodesRepeatsTheQuestion(t *testing.T) {
+	n := madeHere(t)
+	n.Write("a")
+	n.Write("b")
+	const question = " --kubelet-flags --reserved-cpus=0-1 --kubelet 1.36,1.37 --set reservedSystemCPUs=0-3"
+	says(t, "verify a b"+question, exitBad, "ckpt explain a"+question+"\n")
+	says(t, "explain a"+question, exitBad, "--kubelet-flags --reserved-cpus=0-3")
 }

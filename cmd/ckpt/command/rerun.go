@@ -68,3 +68,17 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 	words = append(words, collections.MapSlice(paths, termtext.ShellPath)...)
 	return strings.Join(words, " ")
 }
+
+// questionArgs returns the flags that ask the same question about one of several nodes, with a space before each.
+func (o *verifyOptions) questionArgs() string {
+	flags := o.sameNodeArgs()
+	flags.Local = ""
+	args := flags.String()
+	if len(o.releases) > 0 {
+		args += " --kubelet " + termtext.ShellWord(strings.Join(o.releases, ","))
+	}
+	for _, setting := range o.set {
+		args += " --set " + termtext.ShellWord(setting)
+	}
+	return args
+}

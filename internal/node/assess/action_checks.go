@@ -116,17 +116,19 @@ func (cmd commands) stopUnit() Action {
 }
 
 // check returns the run of ckpt verify for the whole node, as its kubelet will really start. It never repeats --set, --gates or
-// --only. It repeats the other flags only if they locate the node, or supply what ckpt cannot read there.
+// --only. It repeats the other flags only if they do not hide settings that ckpt can read on the node.
 func (cmd commands) check(releaseFlag string) ckptCommand {
 	n := cmd.Node
 	c := ckptCommand{Scenario: cmd.Scenario, place: atFiles, verb: "verify", args: releaseFlag}
-	// If only the running kubelet shows its flags, they may be outdated or gone by the time of the check.
-	canReadOwnFlags := n.Overridden != nil && n.Origin == node.FromService && !n.IsTalos()
 	switch {
-	case cmd.Flags.Kubelet != nil && !canReadOwnFlags:
+	case cmd.Flags.Kubelet != nil && n.Overridden == nil: // ckpt cannot read the node's own settings
 		c.flags = &NodeFlags{Local: cmd.Flags.Local, Kubelet: cmd.Flags.Kubelet}
 	case n.Overridden != nil || len(n.AskedGates) > 0 || n.Only != "":
 		c.place, c.flags = inNodeShell, &NodeFlags{}
+		// If only the running kubelet shows its flags, they may be outdated or gone by the time of the check.
+		if n.Origin != node.FromService || n.IsTalos() {
+			c.flags.Kubelet = cmd.Flags.Kubelet
+		}
 	}
 	return c
 }
@@ -147,31 +149,6 @@ func (cmd commands) keptReleaseFlag(installed string) string {
 		return ""
 	}
 	return " --kubelet " + cmd.versionAsked(installed)
-}
-
-// withOtherSettings adds the step that gives the node the settings of flags such as --config, if it lacks them. The actions must be
-// in order. The step comes before ckpt fix, which otherwise leaves the kubelet stopped. It also comes before the edits of
-// flags, which it would undo. It follows the edits of files, because those may be the files that it installs.
-func (cmd commands) withOtherSettings(actions []Action) []Action {
-	withoutSet := *cmd.Node
-	withoutSet.Config = withoutSet.Configured // each --set has a step of its own
-	end := slices.IndexFunc(actions, func(a Action) bool {
-		return !a.Instead && !a.preparesDrain() && (a.isFix() || a.isCheck() || a.isStart())
-	})
-	if end < 0 || !cmd.Node.HasOtherSettings() || !withoutSet.HasOtherSettings() {
-		return actions
-	}
-	apply := asUsersChanges([]Action{{Kind: CorrectConfig, Text: ApplyOtherSettings}})
-	first := slices.IndexFunc(actions[:end], Action.editsFlag)
-	if first < 0 {
-		return slices.Concat(actions[:end], apply, actions[end:])
-	}
-	when := actions[first].phase()
-	apply[0].when = when
-	editsFile := func(a Action) bool { return a.phase() == when && a.editsSettings() && a.File != "" && !a.editsFlag() }
-	rest := slices.Clone(actions[first:])
-	fileEdits := filter(rest, editsFile)
-	return slices.Concat(actions[:first], fileEdits, apply, slices.DeleteFunc(rest, editsFile))
 }
 
 // timeToForgetPods returns how long pods that have left may stay in cpu_manager_state. The running kubelet removes them

@@ -20,8 +20,9 @@ type ckptCommand struct {
 	path string
 	// flags replace those of the user, unless they are nil.
 	flags *NodeFlags
-	// earlier are the steps that the operator takes before this command. A command that has precedesSteps set never gets any.
-	earlier       []Action
+	// earlier are the steps that the operator takes before this command.
+	earlier []Action
+	// precedesSteps is set for an alternative that asks the question again, before any step is taken.
 	precedesSteps bool
 	// asksForAdvice is set for a ckpt verify on which no start of the kubelet depends.
 	asksForAdvice bool

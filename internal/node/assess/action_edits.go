@@ -74,6 +74,11 @@ func (ed editor) remove(field string) Action {
 		a.Flag = "" // the operator changes the setting, not a flag that is generated from it
 	case a.Flag != "" && nested:
 		a.Text = fmt.Sprintf("in %s remove %s from %s", where, key, a.Flag)
+		files := ed.Node.Source
+		files.Line = config.Line{}
+		if group != "featureGates" && files.Sets(group) { // even an empty flag would override the files
+			a.Text += " (and remove that flag if it is then empty)"
+		}
 	case nested: // the text is kept in two parts, so that removals of several keys can be printed as one line
 		a.lead, a.key = fmt.Sprintf("in %s under %s remove ", where, group), key
 		a.Text = a.lead + a.key
@@ -87,7 +92,7 @@ func (ed editor) remove(field string) Action {
 // split that flag at commas.
 func (ed editor) withHintToRepeat(a Action) Action {
 	if a.Flag != "" && a.editLine(ed.Node.Source.Line).Repeats(a.Flag) {
-		a.Text += "; repeat the flag for each option, because it takes only one"
+		a.Text += "; that flag takes only one option, so repeat the flag for each option, or move all options to the configuration"
 	}
 	return a
 }
@@ -211,7 +216,7 @@ func (ed editor) setFlag(name, value string) Action {
 	flag := "--" + name
 	where, file := persistentLocation(ed.Node, config.Place{Flag: flag})
 	a := Action{Kind: SetConfig, File: file, Field: name, Value: value, Flag: flag, Text: "in " + where + " set " + flag + "=" + value}
-	a.editLine = func(l config.Line) config.Line { return l.Extended(flag, value) }
+	a.editLine = func(l config.Line) config.Line { return l.WithValue(flag, value) }
 	if ed.Node.OwnSource.Line.KeptItems(flag, value) != nil {
 		a.Text += ", and keep the other values of that flag"
 	}

@@ -57,8 +57,8 @@ func (r *Result) EditsGivenFlags() bool {
 	return r.Options.Flags.Kubelet != nil && slices.ContainsFunc(r.Main.Actions, Action.editsFlag)
 }
 
-// withCurrentFlags returns a copy of a procedure, in which each ckpt command follows the edits before it. Alternatives stay as they are.
-func withCurrentFlags(procedure []Action) []Action {
+// withEditedFlags returns a copy of a procedure, in which each ckpt command follows the edits before it. Alternatives stay as they are.
+func withEditedFlags(procedure []Action) []Action {
 	updated := slices.Clone(procedure)
 	for i, a := range procedure {
 		if !a.Instead {
@@ -68,8 +68,8 @@ func withCurrentFlags(procedure []Action) []Action {
 	return updated
 }
 
-// asPartOf is like withCurrentFlags, for actions that are printed apart from the procedure to which they belong.
-func asPartOf(procedure []Action, part ...Action) (updated []Action) {
+// withFlagsEditedBy is like withEditedFlags, for actions that are printed apart from the procedure to which they belong.
+func withFlagsEditedBy(procedure []Action, part ...Action) (updated []Action) {
 	for _, a := range part {
 		earlier := filter(procedure, func(step Action) bool { return step.phase() <= a.phase() })
 		updated = append(updated, a.after(earlier))
@@ -78,7 +78,7 @@ func asPartOf(procedure []Action, part ...Action) (updated []Action) {
 }
 
 // flagsReminder returns the end of an instruction that lets the operator choose new values for the fields. ckpt cannot put
-// those values into later commands. The result is "" unless --kubelet-flags sets one of the fields.
+// those values into later commands. The result is "" without --kubelet-flags, or if the fields are edited in files.
 func (s *Scenario) flagsReminder(fields ...string) string {
 	var flags []string
 	for _, field := range fields {
@@ -87,7 +87,7 @@ func (s *Scenario) flagsReminder(fields ...string) string {
 	if s.Flags.Kubelet == nil || len(flags) == 0 {
 		return ""
 	}
-	return "; put any new value of " + strings.Join(flags, " or ") + " into --kubelet-flags too"
+	return "; put any new value of " + strings.Join(flags, " or ") + " into --kubelet-flags of later ckpt commands too"
 }
 
 // choosing completes an action in which the operator chooses new values for the fields.
@@ -103,7 +103,17 @@ func (s *Scenario) choosing(a Action, fields ...string) Action {
 func (s *Scenario) choosingArgument(a Action) Action {
 	a.editLine, a.choosesFlag = nil, true
 	if s.Flags.Kubelet != nil {
-		a.Text += "; make the same change in --kubelet-flags"
+		a.Text += "; make the same change in --kubelet-flags of later ckpt commands"
 	}
 	return a
+}
+
+// noteOnAssumedGates returns a note if the steps rely on --gates, and ckpt cannot compare those with the node's own settings.
+func (s *Scenario) noteOnAssumedGates(steps []Action) string {
+	assumesGates := len(s.Node.AskedGates)+len(s.Node.Gates) > 0 && s.Flags.Kubelet != nil && s.Node.Overridden == nil
+	if !assumesGates || !slices.ContainsFunc(steps, func(a Action) bool { return a.ckpt != nil }) {
+		return ""
+	}
+	return "these steps assume that the kubelet already has the feature gates of --gates. " +
+		"To plan a change of a gate, ask again with --set featureGates.NAME=VALUE instead"
 }

@@ -105,7 +105,7 @@ func joiningBoolValue(flags []string, value string) (instruction string, change 
 	change = func(line config.Line) config.Line {
 		line = line.Without(value)
 		for _, flag := range flags {
-			line = line.Extended(flag, value)
+			line = line.WithValue(flag, value)
 		}
 		return line
 	}

@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -80,11 +79,11 @@ func (co corrector) correctionsForValue(p problem.Problem) (all []candidate) {
 // reservationRemoval returns the candidate that removes field, an entry of kubeReserved or systemReserved.
 func (co corrector) reservationRemoval(field string) candidate {
 	removal, place := givingUp(co.edit.remove(field)), co.placeOf(field)
-	if main := co.Node.Source.Main; main == nil || place.File == main.Name {
+	if main := co.Node.Source.Main; main == nil || place.Flag != "" || place.File == main.Name {
 		return removal
 	}
 	group, _, _ := strings.Cut(field, ".")
-	return removal.noting("if " + cmp.Or(place.Flag, group) + " has no entry left, remove it too, because an empty value overrides the main configuration file")
+	return removal.noting("if " + group + " has no entry left, remove that field too, because an empty value overrides the main configuration file")
 }
 
 // correctMisspeltKey takes a field of the form GROUP.KEY, and returns it with the key replaced by the most similar one

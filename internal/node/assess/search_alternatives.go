@@ -19,11 +19,11 @@ func (x *search) alternativeTo(best *trial, i int, c candidate) (actions []Actio
 		}
 	}
 	if !slices.ContainsFunc(actions, Action.isFix) { // the operator goes on with the commands of best, which lack these edits
-		for i, a := range actions {
-			actions[i].Text += x.node.flagsReminder(a.Field)
+		for j, a := range actions {
+			actions[j].Text += x.node.flagsReminder(a.Field)
 		}
 	}
-	return asPartOf(other.procedure(), actions...)
+	return withFlagsEditedBy(other.procedure(), actions...)
 }
 
 // alternativeWithCPUsOffline is for an advised plan, best, that brings CPUs online, which the operator may not want. It

@@ -20,10 +20,10 @@ func (out *solution) addChecks(t *trial) {
 		expectsBad:   acceptsLoss || keepsDamagedFile,
 		needsPodList: slices.ContainsFunc(out.actions, Action.isCheck),
 	}
-	out.actions = withCurrentFlags(guard.guarded(t.withFixAfterEviction(out.actions, guard.needsPodList)))
+	out.actions = withEditedFlags(guard.guarded(t.withFixAfterEviction(out.actions, guard.needsPodList)))
 	for i := range out.problems {
 		own := guard.guarded(t.withFixAfterEviction(out.problems[i].Actions, guard.needsPodList))
-		out.problems[i].Actions = asPartOf(out.actions, own...)
+		out.problems[i].Actions = withFlagsEditedBy(out.actions, own...)
 	}
 }
 

@@ -20,7 +20,7 @@ func (out *solution) adviseFix(t *trial) []Action {
 		return nil
 	}
 	losers, needsConsent := out.addImpactOfFix(t)
-	fix := asPartOf(t.procedure(), *t.fix)[0]
+	fix := withFlagsEditedBy(t.procedure(), *t.fix)[0]
 	if needsConsent && !fix.AllowLoss {
 		fix = fix.allowingLoss()
 	}

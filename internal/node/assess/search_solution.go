@@ -72,6 +72,7 @@ func (x *search) solve() solution {
 	}
 	out.addNoteOnAvoidingDrain(best)
 	out.addRunningInit(best)
+	out.addNote(x.node.noteOnAssumedGates(out.actions))
 	out.adviseNewerCkpt(x.node.Node)
 	return out
 }
@@ -203,7 +204,7 @@ func (out *solution) addProblems(t *trial, fix, closing []Action) {
 func (out *solution) addAlternatives(best *trial, i int, described *Problem) {
 	advised, withReload := best.steps[i], best.search.node.command.withReload
 	ownAlternatives := filter(advised.actions, func(a Action) bool { return a.Instead })
-	out.actions = append(out.actions, asPartOf(best.procedure(), ownAlternatives...)...)
+	out.actions = append(out.actions, withFlagsEditedBy(best.procedure(), ownAlternatives...)...)
 	for _, c := range advised.candidates {
 		mayBeOffered := c.alternativeIntro != ""
 		// No two candidates of a problem have the same introduction, so it identifies the one that was chosen.
@@ -215,7 +216,7 @@ func (out *solution) addAlternatives(best *trial, i int, described *Problem) {
 	if slices.ContainsFunc(advised.actions, Action.bringsCPUsOnline) {
 		const onPurpose = "if the CPUs are offline on purpose, "
 		offline := best.search.alternativeWithCPUsOffline(best)
-		out.offer(described, onPurpose+"do this instead", withCurrentFlags(withReload(offline)))
+		out.offer(described, onPurpose+"do this instead", withEditedFlags(best.search.node.command.withOtherSettings(withReload(offline))))
 		if otherSteps := slices.DeleteFunc(best.actions(), Action.bringsCPUsOnline); offline != nil && inOneLine(offline) == inOneLine(otherSteps) {
 			described.note = note{text: onPurpose + "skip the step that brings them online"}
 		}
@@ -266,7 +267,7 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 		if st.noteIsAlternative {
 			taken = slices.DeleteFunc(taken, st.has)
 		}
-		notes = addOnce(notes, note{st.note.text, asPartOf(taken, st.note.actions...)}.String())
+		notes = addOnce(notes, note{st.note.text, withFlagsEditedBy(taken, st.note.actions...)}.String())
 	}
 	d.note.text = strings.Join(notes, "; ")
 	d.Actions = plan{steps: ownSteps}.actions()

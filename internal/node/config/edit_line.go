@@ -17,26 +17,30 @@ func (l Line) Edited(e Edit) Line {
 	case isKey && removes:
 		return l.withItems(flag, l.KeptItems(flag, key))
 	case isKey:
-		return l.Extended(flag, FlagPair(flag, key, e.Value))
+		return l.WithValue(flag, FlagPair(flag, key, e.Value))
 	case removes:
 		return l.Without(flag)
 	}
 	return l.withItems(flag, []string{FlagValue(flag, e.Value)})
 }
 
-// Extended returns the line with flag=value at its end, and without the values that this overrides.
-func (l Line) Extended(flag, value string) Line {
-	return l.withItems(flag, append(l.KeptItems(flag, value), value))
+// WithValue returns the line with flag=value at its end, and without the values that this overrides.
+func (l Line) WithValue(flag, value string) Line {
+	items := l.KeptItems(flag, value)
+	if value != "" || items == nil {
+		items = append(items, value)
+	}
+	return l.withItems(flag, items)
 }
 
-// KeptItems returns the items of a flag, such as cpu=1, whose keys are not in value. It returns nil unless the flag is a map or a
-// list, because a new value replaces any other.
+// KeptItems returns the items of a flag, such as cpu=1, whose keys are not in value. value is a list of items, or one key.
+// Only the flags for maps and lists have items.
 func (l Line) KeptItems(flag, value string) (kept []string) {
 	separator := itemSeparators[kindOf(flag)]
 	if separator == "" {
 		return nil
 	}
-	afterKey := FlagPair(flag, "", "")
+	afterKey := FlagPair(flag, "", "") // "=" or "<"
 	keyOf := func(item string) string {
 		key, _, _ := strings.Cut(item, afterKey)
 		return strings.TrimSpace(key)

@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestExtendedMeansTheSameAsARepeatedFlag(t *testing.T) {
+func TestWithValueMeansTheSameAsARepeatedFlag(t *testing.T) {
 	const options = "--cpu-manager-policy-options"
 	for _, c := range []struct{ line, flag, value, want string }{
 		{"--max_pods 5 -v 2", "--max-pods", "7", "-v 2 --max-pods=7"},
@@ -20,7 +20,7 @@ func TestExtendedMeansTheSameAsARepeatedFlag(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		extended := line.Extended(c.flag, c.value)
+		extended := line.WithValue(c.flag, c.value)
 		if got := extended.String(); got != c.want {
 			t.Errorf("%s with %s=%s is %s, want %s", c.line, c.flag, c.value, got, c.want)
 		}
