@@ -130,7 +130,7 @@ func (j *Job) stepsToStart(ctx context.Context) (steps []string) {
 	acceptsUnknown := !hasWorked || (p.after != nil && p.after.NeverGetsGoodAnswer())
 	flags := p.ownFlags
 	if advice := j.printedAdvice(); advice != nil && advice.EditsGivenFlags() {
-		steps, flags = append(steps, "follow the advice above"), flags.After(advice.Main.Actions)
+		steps, flags = append(steps, "follow the advice above"), assess.FlagsAfter(flags, advice.Main.Actions)
 	}
 	return append(steps, "sudo ckpt verify"+flags.String()+p.releaseFlag, assess.StartCondition(j.hasAcceptedLoss(), acceptsUnknown)+start)
 }

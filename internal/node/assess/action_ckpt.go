@@ -36,7 +36,7 @@ type ckptCommand struct {
 // line returns the command as a shell line. If withSudo is set, it has sudo where that is needed.
 func (c ckptCommand) line(withSudo bool) string {
 	isRemote := c.isRemote(c.place)
-	flags := cmp.Or(c.flags, &c.Flags).After(c.earlier)
+	flags := FlagsAfter(*cmp.Or(c.flags, &c.Flags), c.earlier)
 	switch {
 	case isRemote:
 		flags.Local = ""

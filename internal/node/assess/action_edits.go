@@ -115,12 +115,12 @@ func editAction(n *node.Snapshot, kind Kind, place config.Place, field, value st
 //   - an empty place, if the command line is unknown or there is a directory for drop-ins. [persistentLocation] then
 //     normally names kubeadm's usual file, or a new drop-in;
 //   - the field's flag.
-func (s *Scenario) placeOf(field string) config.Place {
-	n := s.Node
+func (ed editor) placeOf(field string) config.Place {
+	n := ed.Node
 	if place := n.Source.Place(field); place != (config.Place{}) {
 		return place
 	}
-	isCommandLineUnknown := n.Origin == node.Presumed && s.Flags.Kubelet == nil
+	isCommandLineUnknown := n.Origin == node.Presumed && ed.Flags.Kubelet == nil
 	if hasDropInDir := n.Source.Dir != nil; isCommandLineUnknown || hasDropInDir {
 		return config.Place{}
 	}

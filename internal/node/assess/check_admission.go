@@ -201,7 +201,7 @@ func (ch readmissionCheck) candidates(p problem.Problem) []candidate {
 		return append([]candidate{changing(ch.evict.stop(p.Pods)...)}, ch.lossCandidates(p)...)
 	case lockedOut: // these static pods would be rejected again if they were recreated
 		text := "lower the requests in the manifests of " + namedPods(ch.Node, p.Pods) + ", or make room on the node"
-		return []candidate{changing(ch.choosing(Action{Kind: Manual, Text: text, Pods: ch.evict.podsOf(p.Pods)}, roomFields...))}
+		return []candidate{changing(ch.edit.choosing(Action{Kind: Manual, Text: text, Pods: ch.evict.podsOf(p.Pods)}, roomFields...))}
 	case admission.Overcommitted:
 		return ch.candidatesForFullNode(p)
 	case admission.WholeCores:
@@ -273,10 +273,10 @@ func (ch readmissionCheck) candidatesForFullNode(p problem.Problem) []candidate 
 	// The machine is too small for all pods, or the user has chosen one of these fields with --set.
 	const advice = "lower the reservations, or raise the limit on pods"
 	if hasStaticPod {
-		all = append(all, givingUp(ch.choosing(Action{Kind: Manual, Text: "leave room for the static pods: " + advice}, roomFields...)))
+		all = append(all, givingUp(ch.edit.choosing(Action{Kind: Manual, Text: "leave room for the static pods: " + advice}, roomFields...)))
 	}
 	for _, loss := range ch.lossCandidates(p) {
-		all = append(all, loss.noting("to keep more pods, first "+advice+ch.flagsReminder(roomFields...)))
+		all = append(all, loss.noting("to keep more pods, first "+advice+ch.edit.flagsReminder(roomFields...)))
 	}
 	return all
 }

@@ -79,10 +79,10 @@ func (ch refusedArgumentCheck) candidates(p problem.Problem) []candidate {
 	// ckpt knows no right value for an argument that it tells the operator to "correct", so the simulation removes it.
 	dropArg := func(l config.Line) config.Line { return l.Without(arg) }
 	if p.Arg != "" {
-		return []candidate{changing(ch.choosingArgument(edit("correct or remove "+ch.edit.argumentPhrase(p), dropArg)))}
+		return []candidate{changing(ch.edit.choosingArgument(edit("correct or remove "+ch.edit.argumentPhrase(p), dropArg)))}
 	}
 	if p.Was != "" {
-		return []candidate{changing(ch.choosingArgument(edit("correct "+arg, dropArg)))}
+		return []candidate{changing(ch.edit.choosingArgument(edit("correct "+arg, dropArg)))}
 	}
 	// The flag is unknown. If a known one is similar, renaming it is better than removing it.
 	remove := edit("remove "+arg, dropArg)

@@ -208,7 +208,7 @@ func (ch emptyReservationCheck) find() (all []problem.Problem) {
 
 // candidates proposes no amounts, because they become limits, and ckpt does not know how much the cgroup needs.
 func (ch emptyReservationCheck) candidates(p problem.Problem) []candidate {
-	reserve := ch.choosing(Action{Kind: Manual, Text: "set " + p.Field + " to the CPU and memory that its cgroup needs"}, p.Field)
+	reserve := ch.edit.choosing(Action{Kind: Manual, Text: "set " + p.Field + " to the CPU and memory that its cgroup needs"}, p.Field)
 	return []candidate{
 		changing(reservedCgroupCheck(ch).stopEnforcing()).noting("to keep enforcing the reservation instead, " + reserve.Text),
 		changing(reserve),

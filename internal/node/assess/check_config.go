@@ -56,7 +56,7 @@ func fault(headline, cause string, corrections ...candidate) configFault {
 func (co corrector) faultOf(p problem.Problem) configFault {
 	switch {
 	case p.Code == finding.NoConfigKind.Code:
-		where, _ := persistentLocation(co.Node, co.placeOf(p.Field))
+		where, _ := persistentLocation(co.Node, co.edit.placeOf(p.Field))
 		file := cmp.Or(p.File, where)
 		set := "in " + file + " set apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"
 		addKind := Action{Kind: CorrectConfig, File: p.File, Text: set}
@@ -73,7 +73,7 @@ func (co corrector) faultOf(p problem.Problem) configFault {
 	case p.Field == "failCgroupV1":
 		return fault("the node has cgroup v1", "", changing(co.edit.set(p.Field, "false")).noting("or boot the node with cgroup v2"))
 	}
-	if f, ok := quotedFlagFault(co.Node, co.placeOf(p.Field).Flag); ok {
+	if f, ok := quotedFlagFault(co.Node, co.edit.placeOf(p.Field).Flag); ok {
 		return f
 	}
 	return co.fieldFault(p)

@@ -78,7 +78,7 @@ func (co corrector) correctionsForValue(p problem.Problem) (all []candidate) {
 
 // reservationRemoval returns the candidate that removes field, an entry of kubeReserved or systemReserved.
 func (co corrector) reservationRemoval(field string) candidate {
-	removal, place := givingUp(co.edit.remove(field)), co.placeOf(field)
+	removal, place := givingUp(co.edit.remove(field)), co.edit.placeOf(field)
 	if main := co.Node.Source.Main; main == nil || place.Flag != "" || place.File == main.Name {
 		return removal
 	}
@@ -180,7 +180,7 @@ func (co corrector) overcommitment(resource, reserved, capacity string) configFa
 	modestAmounts := map[string]string{"cpu": "1", "memory": "1Gi"}
 	if modest := modestAmounts[resource]; modest != "" {
 		lower := changing(co.edit.setText(field, modest))
-		f.corrections = []candidate{lower.noting("any other amount that leaves room for the pods works too" + co.flagsReminder(field))}
+		f.corrections = []candidate{lower.noting("any other amount that leaves room for the pods works too" + co.edit.flagsReminder(field))}
 	}
 	f.corrections = append(f.corrections, givingUp(co.edit.remove(field)))
 	return f

@@ -188,7 +188,7 @@ func (ch deletedFileCheck) editsShowingFlagsToTalos(file string) []candidate {
 	switch {
 	case file == startup.CPUManagerState && used.ReservedSystemCPUs != seen.ReservedSystemCPUs:
 		edits = append(edits, seenByTalos.setText("reservedSystemCPUs", used.ReservedSystemCPUs))
-	case file == startup.MemoryManagerState && ch.placeOf("reservedMemory").Flag != "":
+	case file == startup.MemoryManagerState && ch.edit.placeOf("reservedMemory").Flag != "":
 		edits = append(edits, seenByTalos.set("reservedMemory", recordedReservations(ch.beforeDeletion()).yaml()))
 	default:
 		return all

@@ -39,7 +39,7 @@ func (ch missingManifestsCheck) describe(p problem.Problem) Problem {
 // candidates returns the only solution for static pods without a directory of manifests: the operator sets staticPodPath.
 func (ch missingManifestsCheck) candidates(problem.Problem) []candidate {
 	set := Action{Kind: Manual, Text: "set staticPodPath to the directory with their manifests"}
-	return []candidate{changing(ch.choosing(set, "staticPodPath"))}
+	return []candidate{changing(ch.edit.choosing(set, "staticPodPath"))}
 }
 
 func podsLackingManifest(inv *inventory.Inventory) (pods []startup.Holder) {

@@ -103,7 +103,7 @@ func (memoryUseCheck) describe(p problem.Problem) Problem {
 func (ch memoryUseCheck) candidates(problem.Problem) []candidate {
 	text := "before the kubelet restarts, move pods away until the rest use less than " + readableBytes(ch.memoryLeftToPods()) +
 		", or choose a lower memory reservation or eviction threshold"
-	return []candidate{changing(ch.choosing(Action{Kind: Manual, Text: text}, memoryRoomFields...))}
+	return []candidate{changing(ch.edit.choosing(Action{Kind: Manual, Text: text}, memoryRoomFields...))}
 }
 
 // evictionGap returns a gap if the kubelet may evict pods for lack of memory although memoryUseCheck cannot show it, and

@@ -162,7 +162,7 @@ func findObstacle(all []obstacle, p problem.Problem) *obstacle {
 // the edit, and old is the same problem before it.
 func (o *obstacle) showsProgressSince(old obstacle) bool {
 	// The edit has removed the field in one place, and uncovered it in another file or flag.
-	if o.at.placeOf(o.Field) != old.at.placeOf(o.Field) {
+	if o.at.edit.placeOf(o.Field) != old.at.edit.placeOf(o.Field) {
 		return true
 	}
 	// The kubelet now refuses another value.

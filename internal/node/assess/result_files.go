@@ -67,6 +67,11 @@ func (r *Result) KeptReleaseFlag() string {
 	return r.mainChecker().command.keptReleaseFlag(r.Main.Release)
 }
 
+// EditsGivenFlags reports whether a step of the result changes what the user has given as --kubelet-flags.
+func (r *Result) EditsGivenFlags() bool {
+	return r.Options.Flags.Kubelet != nil && slices.ContainsFunc(r.Main.Actions, Action.editsFlag)
+}
+
 // OutcomeOfFiles returns the worst outcome of the named state files on the node of r.
 func (r *Result) OutcomeOfFiles(files []string) (Outcome, error) {
 	worst := Good

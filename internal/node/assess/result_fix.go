@@ -297,7 +297,7 @@ func (f *Fix) Readmission() (losses, prevention []string) {
 	if losses != nil {
 		for _, a := range newSearch(ch.Scenario).solve().actions {
 			if a.edit != nil || a.makesRoom {
-				prevention = addOnce(prevention, a.Text+ch.flagsReminder(a.Field)+reloadAfterEditOf(a.File))
+				prevention = addOnce(prevention, a.Text+ch.edit.flagsReminder(a.Field)+reloadAfterEditOf(a.File))
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // Options say what exactly is asked about a node, and how suggested commands have to be written to reach it.
@@ -42,6 +43,24 @@ type Options struct {
 	plansFix bool
 	// plansLoss is set for the answer above the plan of ckpt fix --allow-loss. That plan names the harm of a repair itself.
 	plansLoss bool
+}
+
+// NodeFlags are the flags with which a suggested command reads the same node.
+type NodeFlags struct {
+	// Local are the flags that name paths on this machine, such as --root, with a space before each.
+	Local string
+	// Kubelet is the masked value of --kubelet-flags, or nil if the user has not given that flag.
+	Kubelet *string
+	// GatesAndOnly are --gates and --only, with a space before each.
+	GatesAndOnly string
+}
+
+// String returns the flags quoted for a shell, with a space before each.
+func (f NodeFlags) String() string {
+	if f.Kubelet == nil {
+		return f.Local + f.GatesAndOnly
+	}
+	return f.Local + " --kubelet-flags " + termtext.ShellWord(*f.Kubelet) + f.GatesAndOnly
 }
 
 // NamedDir says how to run ckpt fix on a node's directory that the user has given as a PATH.

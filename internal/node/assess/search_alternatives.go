@@ -20,7 +20,7 @@ func (x *search) alternativeTo(best *trial, i int, c candidate) (actions []Actio
 	}
 	if !slices.ContainsFunc(actions, Action.isFix) { // the operator goes on with the commands of best, which lack these edits
 		for j, a := range actions {
-			actions[j].Text += x.node.flagsReminder(a.Field)
+			actions[j].Text += x.node.edit.flagsReminder(a.Field)
 		}
 	}
 	return withFlagsEditedBy(other.procedure(), actions...)

@@ -72,7 +72,7 @@ func (x *search) solve() solution {
 	}
 	out.addNoteOnAvoidingDrain(best)
 	out.addRunningInit(best)
-	out.addNote(x.node.noteOnAssumedGates(out.actions))
+	out.addNote(x.node.edit.noteOnAssumedGates(out.actions))
 	out.adviseNewerCkpt(x.node.Node)
 	return out
 }
