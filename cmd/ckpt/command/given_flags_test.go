@@ -172,7 +172,11 @@ func TestStepToOneOfManyNodesRepeatsTheQuestion(t *testing.T) {
 	n := madeHere(t)
 	n.Write("a")
 	n.Write("b")
-	const question = " --kubelet-flags --reserved-cpus=0-1 --kubelet 1.36,1.37 --set reservedSystemCPUs=0-3"
-	says(t, "verify a b"+question, exitBad, "ckpt explain a"+question+"\n")
-	says(t, "explain a"+question, exitBad, "--kubelet-flags --reserved-cpus=0-3")
+	for question, verb := range map[string]string{
+		" --kubelet-flags --reserved-cpus=0-1 --kubelet 1.37 --set reservedSystemCPUs=0-3":                              "verify",
+		" --kubelet-flags --reserved-cpus=0-3 --gates CPUManagerPolicyAlphaOptions=true --only cpu --kubelet 1.36,1.37": "explain",
+	} {
+		says(t, "verify a b"+question, exitBad, "ckpt "+verb+question+" a\n")
+		says(t, verb+question+" a", exitBad, "which prod/cache-0 uses")
+	}
 }

@@ -81,14 +81,14 @@ func (l nodeLocator) howToName(node host.Place) string {
 	return "unpack the archive, and name one node's directory, such as " + word + "\nto unpack it, run: " + unpack
 }
 
-// stepsToExplain returns the commands that show node alone. args repeat the question, with a space before each flag.
-func (l nodeLocator) stepsToExplain(node host.Place, args string) []page.Row {
+// stepsToExplain returns the steps that run a ckpt command for node alone.
+func (l nodeLocator) stepsToExplain(node host.Place, command string) []page.Row {
 	word, unpack := l.locate(node)
 	switch {
 	case word == "":
-		return []page.Row{{Label: "next", Text: "on the node: sudo ckpt explain" + args}}
+		return []page.Row{{Label: "next", Text: "on the node: sudo " + command}}
 	case unpack == "":
-		return []page.Row{{Label: "next", Text: "ckpt explain " + word + args}}
+		return []page.Row{{Label: "next", Text: command + " " + word}}
 	}
-	return []page.Row{{Label: "next", Text: unpack}, {Label: "then", Text: "ckpt explain " + word + args}}
+	return []page.Row{{Label: "next", Text: unpack}, {Label: "then", Text: command + " " + word}}
 }

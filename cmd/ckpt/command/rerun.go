@@ -69,16 +69,20 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 	return strings.Join(words, " ")
 }
 
-// questionArgs returns the flags that ask the same question about one of several nodes, with a space before each.
-func (o *verifyOptions) questionArgs() string {
+// commandForOneNode returns the command, without a path, that answers the same question in detail for one of several nodes.
+func (o *verifyOptions) commandForOneNode() string {
+	command := "ckpt explain"
+	if len(o.set) > 0 { // explain takes --set only with --fits
+		command = "ckpt verify"
+	}
 	flags := o.sameNodeArgs()
 	flags.Local = ""
-	args := flags.String()
+	command += flags.String()
 	if len(o.releases) > 0 {
-		args += " --kubelet " + termtext.ShellWord(strings.Join(o.releases, ","))
+		command += " --kubelet " + termtext.ShellWord(strings.Join(o.releases, ","))
 	}
 	for _, setting := range o.set {
-		args += " --set " + termtext.ShellWord(setting)
+		command += " --set " + termtext.ShellWord(setting)
 	}
-	return args
+	return command
 }

@@ -64,7 +64,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, found *host.Places, form
 	defer status.clearLine()
 
 	assessOne := func(_ *worker, p place) nodeResult { return o.assessPlace(cmd, flags, p) }
-	out := newNodePrinter(cmd.OutOrStdout(), format, o.reportOptions(), o.root, o.questionArgs())
+	out := newNodePrinter(cmd.OutOrStdout(), format, o.reportOptions(), o.root, o.commandForOneNode())
 	code := assess.Good
 	var unread unreadError
 	for result, interrupted := range inOrder(cmd.Context(), markIfSeveralNodes(places), workerCount(), assessOne) {
@@ -129,15 +129,15 @@ type nodePrinter struct {
 	only                report.NodeAnswer // the answer if there is one node
 	summary             *report.Nodes     // takes the answers if there are several
 
-	nodes        nodeLocator
-	questionArgs string // for the command that shows one node
+	nodes             nodeLocator
+	commandForOneNode string
 	// worst is the first of the nodes with the worst answer, which is worstCode.
 	worst     host.Place
 	worstCode exitCode
 }
 
-func newNodePrinter(w io.Writer, format report.Format, show report.Options, root, questionArgs string) *nodePrinter {
-	return &nodePrinter{w: w, format: format, show: show, summary: report.NewNodes(w, format, show), nodes: newNodeLocator(root), questionArgs: questionArgs}
+func newNodePrinter(w io.Writer, format report.Format, show report.Options, root, commandForOneNode string) *nodePrinter {
+	return &nodePrinter{w: w, format: format, show: show, summary: report.NewNodes(w, format, show), nodes: newNodeLocator(root), commandForOneNode: commandForOneNode}
 }
 
 // add takes the result for one node. One of several nodes goes into the summary. The answer for the only node is kept
@@ -182,7 +182,7 @@ func (p *nodePrinter) closeSummary(unread error) error {
 	}
 	hint := page.New(p.show.Width, p.show.Color)
 	hint.Line()
-	hint.Answer(page.Plain, "A fix has to run on its own node. You can look at one node in detail.", p.nodes.stepsToExplain(p.worst, p.questionArgs)...)
+	hint.Answer(page.Plain, "A fix has to run on its own node. You can look at one node in detail.", p.nodes.stepsToExplain(p.worst, p.commandForOneNode)...)
 	_, err := hint.WriteTo(p.w)
 	return err
 }
