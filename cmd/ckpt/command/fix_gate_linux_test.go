@@ -189,9 +189,7 @@ func TestOnlyOneManagerDoesNotHideTheRiskOfAnEdit(t *testing.T) {
 }
 
 func TestCheckOfAStoppedKubeletFollowsTheAdvisedFlags(t *testing.T) {
-	serviceNode(t, "inactive dead", func(n *fakenode.Node) {
-		n.Others[kubeletUnit] = "[Service]\nExecStart=/usr/bin/docker start -a kubelet\n"
-	})
+	serviceNode(t, "inactive dead", inDocker)
 	saysInOrder(t, "fix --yes --root host --only cpu --kubelet 1.37 --kubelet-flags=--reserved-cpus=0-3", "the kubelet is stopped",
 		"follow the advice above", "sudo ckpt verify --root host --kubelet-flags --reserved-cpus=0-1 --kubelet 1.37\n", "start the kubelet")
 }

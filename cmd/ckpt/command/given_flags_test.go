@@ -10,10 +10,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
+func inDocker(n *fakenode.Node) {
+	n.Others[kubeletUnit] = "[Service]\nExecStart=/usr/bin/docker start -a kubelet\n"
+}
+
 // launchInDocker has Docker run the kubelet, so that ckpt can read neither its flags nor its release.
 func launchInDocker(n *fakenode.Node) *launcher {
 	l := newLauncher(n, "etc/kubelet.yaml", true /* inFlags */)
-	n.Others[kubeletUnit] = "[Service]\nExecStart=/usr/bin/docker start -a kubelet\n"
+	inDocker(n)
 	l.flags["--config"], l.flagPlace = "/etc/kubelet.yaml", "the kubelet's command line"
 	l.writeFlags = func(args []string) { l.hiddenArgs = args }
 	return l.applyFlags()
@@ -80,9 +84,6 @@ func followWithGivenFlags(t *testing.T) {
 
 func TestPrintedCommandsFollowTheEditsOfFlags(t *testing.T) {
 	const applySettings = "give the kubelet the settings that your flags describe"
-	inDocker := func(n *fakenode.Node) {
-		n.Others[kubeletUnit] = "[Service]\nExecStart=/usr/bin/docker start -a kubelet\n"
-	}
 	inUnit := func(n *fakenode.Node) {
 		n.Others[kubeletUnit] = "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml --cpu-manager-policy=static\n"
 		n.Others["new.yaml"] = strings.Replace(toJSON(n.Config), "{", `{"maxPods":50,`, 1)

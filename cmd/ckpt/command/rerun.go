@@ -81,8 +81,5 @@ func (o *verifyOptions) commandForOneNode() string {
 	if len(o.releases) > 0 {
 		command += " --kubelet " + termtext.ShellWord(strings.Join(o.releases, ","))
 	}
-	for _, setting := range o.set {
-		command += " --set " + termtext.ShellWord(setting)
-	}
-	return command
+	return command + assess.SetFlags(o.set)
 }

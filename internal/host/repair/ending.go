@@ -135,7 +135,7 @@ func (j *Job) stepsToStart(ctx context.Context) (steps []string) {
 	return append(steps, "sudo ckpt verify"+flags.String()+p.releaseFlag, assess.StartCondition(j.hasAcceptedLoss(), acceptsUnknown)+start)
 }
 
-// printedAdvice returns the assessment whose steps the output has, or nil if the output has only a plan.
+// printedAdvice returns the assessment whose advice ckpt fix prints, or nil if it prints only a plan.
 func (j *Job) printedAdvice() *assess.Result {
 	switch p := &j.Plan; {
 	case p.Assessment == nil, p.Refusal == NotConfirmed:

@@ -46,7 +46,7 @@ func (cmd commands) undoing(setting string, actions ...Action) candidate {
 // The command is for later, because the safe way needs a working kubelet for a drain.
 func (cmd commands) noteOnSafeChange(setting string) note {
 	ask := cmd.verifyAt(atFiles)
-	ask.args += setFlags([]string{setting})
+	ask.args += SetFlags([]string{setting})
 	return note{"to see how to make the change safely afterwards", []Action{Action{when: afterwards}.running(ask)}}
 }
 

@@ -116,7 +116,7 @@ func (cmd commands) stopUnit() Action {
 }
 
 // check returns the run of ckpt verify for the whole node, as its kubelet will really start. It never repeats --set, --gates or
-// --only. It repeats the other flags only if they do not hide settings that ckpt can read on the node.
+// --only. If ckpt can read the node's own settings, the check uses those instead of flags such as --config.
 func (cmd commands) check(releaseFlag string) ckptCommand {
 	n := cmd.Node
 	c := ckptCommand{Scenario: cmd.Scenario, place: atFiles, verb: "verify", args: releaseFlag}
@@ -141,8 +141,8 @@ func (cmd commands) releaseFlag() string {
 	return " --kubelet " + cmd.versionAsked(cmd.Start.Release)
 }
 
-// keptReleaseFlag returns --kubelet for the release that is installed when a command runs. The result is "" unless the user has given
-// both --kubelet and --kubelet-flags, and ckpt cannot find the release of a stopped kubelet.
+// keptReleaseFlag repeats the user's --kubelet for a command that has --kubelet-flags. On some nodes, only a running kubelet shows
+// its release, and that kubelet may be stopped when the command runs. installed is the release that the node has by then.
 func (cmd commands) keptReleaseFlag(installed string) string {
 	binaryOutlastsStop := cmd.Node.Kubelet.Binary != "" && !cmd.Node.IsTalos()
 	if cmd.Flags.Kubelet == nil || len(cmd.Versions) == 0 || installed == "" || binaryOutlastsStop {

@@ -55,7 +55,7 @@ func (cmd commands) questionFlags() (flags string) {
 	if cmd.Strict {
 		flags += " --strict"
 	}
-	return flags + setFlags(cmd.Settings)
+	return flags + SetFlags(cmd.Settings)
 }
 
 // versionAsked returns the value of --kubelet for a minor release such as "1.36". If the user gave that release with a

@@ -88,8 +88,8 @@ func (ed editor) remove(field string) Action {
 	return ed.withHintToRepeat(a)
 }
 
-// withHintToRepeat completes an edit that leaves several options in a flag such as --cpu-manager-policy-options. The kubelet does not
-// split that flag at commas.
+// withHintToRepeat tells the operator to repeat --cpu-manager-policy-options if the edit leaves several options in that flag.
+// The kubelet does not split its value at commas.
 func (ed editor) withHintToRepeat(a Action) Action {
 	if a.Flag != "" && a.editLine(ed.Node.Source.Line).Repeats(a.Flag) {
 		a.Text += "; that flag takes only one option, so repeat the flag for each option, or move all options to the configuration"

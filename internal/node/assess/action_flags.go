@@ -33,7 +33,8 @@ func (a Action) after(steps []Action) Action {
 	return a.running(c)
 }
 
-// withEditedFlags returns a copy of a procedure, in which each ckpt command follows the edits before it. Alternatives stay as they are.
+// withEditedFlags returns a copy of a procedure, in which each ckpt command has the kubelet's flags as the earlier steps have edited
+// them. Alternatives stay as they are.
 func withEditedFlags(procedure []Action) []Action {
 	updated := slices.Clone(procedure)
 	for i, a := range procedure {
@@ -56,17 +57,20 @@ func withFlagsEditedBy(procedure []Action, part ...Action) (updated []Action) {
 // flagsReminder returns the end of an instruction that lets the operator choose new values for the fields. ckpt cannot put
 // those values into later commands. The result is "" without --kubelet-flags, or if the fields are edited in files.
 func (ed editor) flagsReminder(fields ...string) string {
+	if ed.Flags.Kubelet == nil {
+		return ""
+	}
 	var flags []string
 	for _, field := range fields {
 		flags = addOnce(flags, ed.placeOf(field).Flag)
 	}
-	if ed.Flags.Kubelet == nil || len(flags) == 0 {
+	if len(flags) == 0 {
 		return ""
 	}
 	return "; put any new value of " + strings.Join(flags, " or ") + " into --kubelet-flags of later ckpt commands too"
 }
 
-// choosing completes an action in which the operator chooses new values for the fields.
+// choosing adds the reminder about --kubelet-flags to an action in which the operator chooses new values for the fields.
 func (ed editor) choosing(a Action, fields ...string) Action {
 	reminder := ed.flagsReminder(fields...)
 	a.Text += reminder
@@ -74,7 +78,7 @@ func (ed editor) choosing(a Action, fields ...string) Action {
 	return a
 }
 
-// choosingArgument completes an action in which the operator chooses how to correct an argument of the kubelet. Later commands keep
+// choosingArgument is like choosing, for an argument of the kubelet that the operator has to correct. Later commands keep
 // the faulty argument, so that they fail until the operator has corrected it there too.
 func (ed editor) choosingArgument(a Action) Action {
 	a.editLine, a.choosesFlag = nil, true

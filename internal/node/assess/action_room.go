@@ -11,7 +11,7 @@ import (
 
 const noteWithoutRoom = "if you cannot make room, the answer stays bad. You can take the other steps anyway, but the kubelet may then reject pods"
 
-// These fields decide how much room a node has for pods: how much memory, and how much of any resource.
+// memoryRoomFields decide how much memory is left to pods. roomFields also has the fields for CPUs and for the number of pods.
 var (
 	memoryRoomFields = []string{"kubeReserved", "systemReserved", "evictionHard", "reservedMemory"}
 	roomFields       = slices.Concat(memoryRoomFields, []string{"reservedSystemCPUs", "maxPods", "podsPerCore"})

@@ -151,8 +151,8 @@ var kindNames = map[kubelet.Kind]string{
 	kubelet.DRA: "resource claims", kubelet.Allocated: "pod resources",
 }
 
-// setFlags formats settings as " --set field=value" each, quoted for a shell.
-func setFlags(settings []string) (flags string) {
+// SetFlags formats settings as " --set field=value" each, quoted for a shell.
+func SetFlags(settings []string) (flags string) {
 	for _, setting := range settings {
 		flags += " --set " + termtext.ShellWord(setting)
 	}

@@ -68,6 +68,18 @@ func (t *trial) procedure() []Action {
 	return inOrder(append(t.search.node.edit.settingActions(actions), actions...))
 }
 
+// noteOf returns the note of a step. Commands in the note have the kubelet's flags as the plan has edited them.
+func (t *trial) noteOf(st step) note {
+	if len(st.note.actions) == 0 {
+		return note{text: st.note.text}
+	}
+	taken := t.procedure()
+	if st.noteIsAlternative {
+		taken = slices.DeleteFunc(taken, st.has)
+	}
+	return note{st.note.text, withFlagsEditedBy(taken, st.note.actions...)}
+}
+
 // newSearch returns a search for the cheapest plan that solves the problems of the scenario s. The search has not run
 // yet.
 func newSearch(s *Scenario) *search {

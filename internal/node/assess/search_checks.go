@@ -6,8 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
 
-// addChecks guards the starts in the solution for the plan t, and in the actions of each of its problems. The steps
-// are then complete, so each ckpt command gets the edits that precede it.
+// addChecks guards the starts in the solution for the plan t, and in the actions of each of its problems. No ckpt command
+// is added later, so this is also where the commands get the edited --kubelet-flags.
 func (out *solution) addChecks(t *trial) {
 	unchanged := t.search.node
 	acceptsLoss := slices.ContainsFunc(t.steps, func(st step) bool { return st.letsLossHappen || st.deletesNeededFile() })

@@ -204,7 +204,9 @@ func (out *solution) addProblems(t *trial, fix, closing []Action) {
 func (out *solution) addAlternatives(best *trial, i int, described *Problem) {
 	advised, withReload := best.steps[i], best.search.node.command.withReload
 	ownAlternatives := filter(advised.actions, func(a Action) bool { return a.Instead })
-	out.actions = append(out.actions, withFlagsEditedBy(best.procedure(), ownAlternatives...)...)
+	if len(ownAlternatives) > 0 {
+		out.actions = append(out.actions, withFlagsEditedBy(best.procedure(), ownAlternatives...)...)
+	}
 	for _, c := range advised.candidates {
 		mayBeOffered := c.alternativeIntro != ""
 		// No two candidates of a problem have the same introduction, so it identifies the one that was chosen.
@@ -263,11 +265,7 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 	ownSteps := filter(t.steps, func(st step) bool { return idOf(st.Problem) == idOf(o.Problem) })
 	notes := addOnce(nil, d.note.text)
 	for _, st := range ownSteps {
-		taken := t.procedure()
-		if st.noteIsAlternative {
-			taken = slices.DeleteFunc(taken, st.has)
-		}
-		notes = addOnce(notes, note{st.note.text, withFlagsEditedBy(taken, st.note.actions...)}.String())
+		notes = addOnce(notes, t.noteOf(st).String())
 	}
 	d.note.text = strings.Join(notes, "; ")
 	d.Actions = plan{steps: ownSteps}.actions()
@@ -381,9 +379,9 @@ func (x *search) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 			better = append(better, a.Field+"="+a.Value)
 		}
 	}
-	out.actions = []Action{{Kind: CorrectConfig, Field: firstField, Text: "correct or leave out" + setFlags(wrong) + gatesFlag(wrongGates)}}
+	out.actions = []Action{{Kind: CorrectConfig, Field: firstField, Text: "correct or leave out" + SetFlags(wrong) + gatesFlag(wrongGates)}}
 	if better != nil {
-		out.addNote("try" + setFlags(better))
+		out.addNote("try" + SetFlags(better))
 	}
 	for _, p := range decisiveProblems(x.node.problems()) {
 		out.problems = append(out.problems, x.node.describe(p))

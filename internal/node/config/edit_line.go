@@ -33,8 +33,8 @@ func (l Line) WithValue(flag, value string) Line {
 	return l.withItems(flag, items)
 }
 
-// KeptItems returns the items of a flag, such as cpu=1, whose keys are not in value. value is a list of items, or one key.
-// Only the flags for maps and lists have items.
+// KeptItems returns the items of a map or list that a new value leaves in place. For --kube-reserved=cpu=1,memory=1Gi, the value
+// "cpu=2" leaves memory=1Gi, and so does the bare key "cpu". Other kinds of flags have no items.
 func (l Line) KeptItems(flag, value string) (kept []string) {
 	separator := itemSeparators[kindOf(flag)]
 	if separator == "" {
