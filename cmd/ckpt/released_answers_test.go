@@ -93,3 +93,21 @@ func (node nodeAnswer) affectedPods(release string) (pods []string) {
 	slices.Sort(pods)
 	return pods
 }
+
+// messagesIn returns the IDs of the messages that ckpt explain finds in a log, and says which of them comes first.
+func messagesIn(t *testing.T, log string) []string {
+	lines, out := exitAndOutput(t, "explain", "-o", "json", "--root", t.TempDir(), log)
+	var logs []struct {
+		Log struct{ Messages []struct{ ID string } }
+	}
+	if err := json.Unmarshal([]byte(out), &logs); err != nil || len(logs) != 1 {
+		t.Fatalf("%s: want one answer, got %s (%v)", log, out, err)
+	}
+	for i, m := range logs[0].Log.Messages {
+		if i == 0 {
+			lines = append(lines, "first "+m.ID)
+		}
+		lines = append(lines, "message "+m.ID)
+	}
+	return lines
+}

@@ -60,6 +60,8 @@ func TestReleased(t *testing.T) {
 			has = commandsAndFlags("ckpt", root)
 		case "answer":
 			has = answerFor(t, words[1])
+		case "messages":
+			has = messagesIn(t, words[1])
 		default:
 			for _, args := range expandPattern(words) {
 				has = append(has, exitAndShape(t, args)...)
