@@ -50,7 +50,7 @@ func TestDifferentMemoryStatesAreExplained(t *testing.T) {
 		now      = `{"total":8192,"systemReserved":2048,"allocatable":6144,"reserved":0,"free":6144}`
 		failure  = `"start memory manager error: [memorymanager] the expected machine state is different from the real one"`
 		inJSON   = `{"ts":1772528400000.1,"caller":"kubelet.go:1","msg":`
-		smaller  = "a NUMA node has 4 KiB less memory or hugepages than before"
+		smaller  = "a NUMA node has 4 KiB less memory or hugepages than memory_manager_state records"
 		reserved = "NUMA node 1 has 2 KiB of memory reserved, but had 1 KiB before"
 	)
 	for _, test := range []struct{ line, want string }{

@@ -21,13 +21,18 @@ func (s *scanner) conclude() {
 		}
 	}
 	all = slices.DeleteFunc(all, func(f *Finding) bool { return f.Entry == &survivablePanic })
+	withoutTotals := slices.DeleteFunc(slices.Clone(all), (*Finding).hasOnlyMemoryTotals)
 	var missingRecords []*Finding // that line repeats for as long as its pod runs, so it would always come before the real faults
 	for _, f := range all {
 		if f.Effect == message.Harmless {
 			s.Harmless = append(s.Harmless, f)
 			continue
 		}
+		isInCatalogue := f.Entry.Rank < message.Unknown
 		if slices.ContainsFunc(all, f.isExplainedBy) {
+			if isInCatalogue && !f.hasOnlyMemoryTotals() && !slices.ContainsFunc(withoutTotals, f.isExplainedBy) {
+				s.Implied = append(s.Implied, f)
+			}
 			continue
 		}
 		if f.Effect == message.MayReject && !f.keepUndecidedPods(all) { // other lines say what happened to all its pods
@@ -37,7 +42,7 @@ func (s *scanner) conclude() {
 			missingRecords = append(missingRecords, f)
 			continue
 		}
-		if isInCatalogue := f.Entry.Rank < message.Unknown; isInCatalogue {
+		if isInCatalogue {
 			s.Findings = append(s.Findings, f)
 			continue
 		}
@@ -48,6 +53,10 @@ func (s *scanner) conclude() {
 		}
 	}
 	s.Findings = append(s.Findings, missingRecords...)
+}
+
+func (f *Finding) hasOnlyMemoryTotals() bool {
+	return f.Entry.ID == message.MemoryAmountsChanged && f.Values["node"] == ""
 }
 
 func (f *Finding) isMissingRecord() bool { return f.Entry.ID == message.NoActuatedRecord.ID }

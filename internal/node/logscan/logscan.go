@@ -30,6 +30,9 @@ type Report struct {
 	NoEntries, Cut bool
 	// Findings are the known messages, the newest first, but message.NoActuatedRecord last. Each is listed once per host.
 	Findings []*Finding
+	// Implied are the known messages that only a line about memory totals explains. They tell a reader nothing new, but
+	// programs rely on their IDs.
+	Implied []*Finding
 	// Harmless are the messages that only look like faults.
 	Harmless []*Finding
 	// Dropped is set if there were too many findings, so that older ones were left out.

@@ -199,7 +199,7 @@ var texts = map[string]struct{ text, want string }{
 		klog("I", 1, `"Memory states for the NUMA node and resource are different" node=1 resource="memory" field="TotalMemSize" TotalMemSize1=8192 `+
 			`TotalMemSize2=4096 memoryState1={"total":8192,"systemReserved":0,"allocatable":8192} memoryState2={"total":4096,"systemReserved":0,"allocatable":4096}`) +
 			failedStart(1, "start memory manager error: "+string(message.MemoryDiffers)),
-		"NUMA node 1 has 4 KiB less memory than before"},
+		"NUMA node 1 has 4 KiB less memory than memory_manager_state records"},
 	"the file on the next line": {
 		journal + klog("F", 0, "failed to run Kubelet: could not restore state from checkpoint: checkpoint is corrupted") +
 			journal + `Please drain this node and delete the CPU manager checkpoint file "/var/lib/kubelet/cpu_manager_state" before restarting Kubelet.`,

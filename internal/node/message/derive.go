@@ -107,9 +107,9 @@ func deriveMemoryDifference(v Values) {
 	oldReserved, newReserved, hasReserved := v.numberPair("wasReserved", "isReserved")
 	switch {
 	case hasTotals && newTotal < oldTotal:
-		v["difference"] = fmt.Sprintf("has %s less %s than before", words.Size(oldTotal-newTotal), resource)
+		v["difference"] = fmt.Sprintf("has %s less %s than memory_manager_state records", words.Size(oldTotal-newTotal), resource)
 	case hasTotals && newTotal > oldTotal:
-		v["difference"] = fmt.Sprintf("has %s more %s than before", words.Size(newTotal-oldTotal), resource)
+		v["difference"] = fmt.Sprintf("has %s more %s than memory_manager_state records", words.Size(newTotal-oldTotal), resource)
 	case hasReserved && newReserved != oldReserved:
 		v["difference"] = fmt.Sprintf("has %s of %s reserved, but had %s before", words.Size(newReserved), resource, words.Size(oldReserved))
 	default:

@@ -70,6 +70,9 @@ var damagedFile = Topic{Title: "A state file is damaged", Effect: Stops, Codes: 
 
 var memoryCodes = codes(finding.MemoryChanged, finding.ReservedMemory, finding.SumsDiffer, finding.Interrupted)
 
+// MemoryAmountsChanged is the ID of the message that says how a NUMA node differs from memory_manager_state.
+const MemoryAmountsChanged = "memory-amounts-changed"
+
 const memoryStatesDiffer = `"Memory states for the NUMA node and resource are different" `
 
 var changedMachine = Topic{Title: "The machine has changed", Effect: Stops, Entries: []Entry{{
@@ -81,7 +84,7 @@ var changedMachine = Topic{Title: "The machine has changed", Effect: Stops, Entr
 		"or the file lost an assignment",
 	Codes: codes(finding.CPUsChanged, finding.ReservedCPUs, finding.Interrupted), Derive: deriveCPUDifference,
 }, {
-	ID: "memory-amounts-changed",
+	ID: MemoryAmountsChanged,
 	Texts: []Text{memoryStatesDiffer + `node={node} resource="{resource}" {} ` +
 		`memoryState1={TotalMemSize:{was} SystemReserved:{wasReserved} Allocatable:{} ` +
 		`memoryState2={TotalMemSize:{is} SystemReserved:{isReserved} Allocatable:{}`,
