@@ -123,6 +123,8 @@ func TestAdviceRemovesWhatCannotBeReserved(t *testing.T) {
 		"bad page size": {"1.38", withFields("systemReserved: {hugepages-big: 128Mi}"), []string{remove + "hugepages-big\n"}},
 		"misspelt":      {"1.37", withFields("systemReserved: {pids: '100'}"), []string{remove + "pids\n", `set pid: "100"`}},
 		"only the unit": {"1.37", withFields("systemReserved: {ephemeral-storage: 1GB}"), []string{"set ephemeral-storage: 1G\n"}},
+		"abbreviated":   {"1.37", withFields("systemReserved: {mem: 2Gi}"), []string{remove + "mem\n", "only cpu, memory, ephemeral-storage and pid."}},
+		"no page size":  {"1.38", withFields("systemReserved: {hugepages: 2Gi}"), []string{remove + "hugepages\n", "pid and hugepages-SIZE."}},
 		"drop-in": {"1.37", withDropIn("systemReserved: {hugepages-2Mi: 128Mi}"),
 			[]string{"90-site.conf " + remove + "hugepages-2Mi\n", "if systemReserved has no entry left"}},
 	} {

@@ -78,12 +78,14 @@ func (co corrector) correctionsForValue(p problem.Problem) (all []candidate) {
 
 // reservationRemoval returns the candidate that removes field, an entry of kubeReserved or systemReserved.
 func (co corrector) reservationRemoval(field string) candidate {
-	removal, place := givingUp(co.edit.remove(field)), co.edit.placeOf(field)
-	if main := co.Node.Source.Main; main == nil || place.Flag != "" || place.File == main.Name {
-		return removal
+	note := "the kubelet can reserve only " + words.And(startup.Reservable(co.Start.Release)...) +
+		". If you meant one of these, rename the entry instead of removing it, and check the node again"
+	place, main := co.edit.placeOf(field), co.Node.Source.Main
+	if main != nil && place.Flag == "" && place.File != main.Name {
+		group, _, _ := strings.Cut(field, ".")
+		note = "if " + group + " has no entry left, remove that field too, because an empty value overrides the main configuration file; " + note
 	}
-	group, _, _ := strings.Cut(field, ".")
-	return removal.noting("if " + group + " has no entry left, remove that field too, because an empty value overrides the main configuration file")
+	return givingUp(co.edit.remove(field)).noting(note)
 }
 
 // correctMisspeltKey takes a field of the form GROUP.KEY, and returns it with the key replaced by the most similar one

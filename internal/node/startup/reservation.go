@@ -129,6 +129,14 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 // reservable are the resources that all releases accept in kubeReserved and systemReserved.
 var reservable = []string{resourceCPU, resourceMemory, "ephemeral-storage", "pid"}
 
+// Reservable names the resources that a release accepts in kubeReserved and systemReserved.
+func Reservable(release string) []string {
+	if reservesHugepages.Has(release) {
+		return append(slices.Clone(reservable), hugepagesPrefix+"SIZE")
+	}
+	return reservable
+}
+
 // IsUnreservable reports whether field is an entry of kubeReserved or systemReserved that a release refuses with any amount.
 func IsUnreservable(release, field string) bool {
 	group, name, isEntry := strings.Cut(field, ".")
