@@ -47,8 +47,7 @@ Exit codes: 0 the archive was written; 2 wrong usage; 3 it was not written.`,
 	}
 	o.rootFlag.addFlags(cmd)
 	o.addPodsFlag(cmd)
-	cmd.Flags().StringVar(&o.kubeletFlags, "kubelet-flags", "",
-		"the kubelet's `FLAGS`, as one argument, if ckpt cannot find them; pass them to verify too")
+	o.kubeletFlags.addTo(cmd, "the kubelet's `FLAGS`, as one argument, if ckpt cannot find them; pass them to verify too")
 	return cmd
 }
 

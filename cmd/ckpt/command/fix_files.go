@@ -48,6 +48,7 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, where host.Options, paths []s
 		}
 		files = append(files, file)
 	}
+	nodes.noteWhatWasNotChecked()
 	request := o.request(where)
 	if nodes.snap != nil && nodes.allOnOneNode(paths) {
 		request.Dir = nodes.dirOf(paths[0])
@@ -81,7 +82,7 @@ func (o *fixOptions) argsToRead(where host.Options) assess.NodeFlags {
 	flags.config, flags.configDir, flags.noConfig = where.Config, where.ConfigDir, where.NoConfig
 	flags.description, flags.sysDir, flags.procDir = where.Machine, where.Sysfs, where.Procfs
 	if where.Flags == nil {
-		flags.kubeletFlags, flags.noFlags = "", false
+		flags.kubeletFlags.line = nil
 	}
 	if where.Gates == nil {
 		flags.gates = nil

@@ -17,7 +17,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/sniff"
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
@@ -103,9 +102,10 @@ func absolutePaths(file string) []string {
 func isInput(cmd *cobra.Command, paths []string, file string) bool {
 	root, _ := cmd.Flags().GetString("root")
 	configDir, _ := cmd.Flags().GetString("config-dir")
-	flags, _ := cmd.Flags().GetString("kubelet-flags")
-	line, _ := config.ParseLine(flags) // the check itself reports an error
-	names := append(inputs(cmd, paths), configDir, line.Config, line.DropInDir)
+	names := append(inputs(cmd, paths), configDir)
+	if flags := kubeletFlagsOf(cmd); flags != nil {
+		names = append(names, flags.line.Config, flags.line.DropInDir)
+	}
 	names = slices.DeleteFunc(names, func(name string) bool { return name == "" })
 	if slices.ContainsFunc(names, pipename.IsStdin) && rewrite.IsSameFile("/dev/stdin", file) {
 		return true

@@ -27,14 +27,14 @@ type nodeFlags struct {
 	rootFlag
 	machineFlags
 	config, configDir string
-	kubeletFlags      string
+	kubeletFlags      kubeletFlags
 	releases, gates   []string // the values of --kubelet and --gates, not yet validated
 	containers, pods  string   // the paths of the lists that --containers and --pods name
 	only              string   // --only: "cpu" or "memory", or "" to check all state files
 	// readAllFiles reads all state files even with --only, since each has evidence about the others.
 	readAllFiles bool
-	// noConfig and noFlags are set if the user gave an empty --config or --kubelet-flags.
-	noConfig, noFlags bool
+	// noConfig is set if the user gave an empty --config.
+	noConfig bool
 }
 
 func (o *nodeFlags) addFlags(cmd *cobra.Command) {
@@ -43,7 +43,7 @@ func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.config, "config", "",
 		"the kubelet's configuration `FILE`, or \"\" for none (default: from the kubelet's flags, or "+node.ConfigFile+" if no flags are found)")
 	f.StringVar(&o.configDir, "config-dir", "", "the `DIR` with the configuration's drop-in files (default: from the kubelet's flags)")
-	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: from the kubelet's service)")
+	o.kubeletFlags.addTo(cmd, "the kubelet's `FLAGS`, as one argument (default: from the kubelet's service)")
 	f.StringSliceVar(&o.releases, "kubelet", nil,
 		"check for these kubelet `RELEASES`, such as 1.36,1.37 (default: the node's release, or all known releases if that is not found)")
 	f.StringSliceVar(&o.gates, "gates", nil, gatesUsage)
@@ -78,12 +78,15 @@ func (f podListFlag) Set(path string) error {
 // are the FIELD=VALUE pairs of --set.
 //
 // An empty value has a meaning for two flags: --config "" says that the kubelet has no configuration file, and
-// --kubelet-flags "" that it has no flags. ckpt then does not look for them on the node. hostOptions records this in
-// o.noConfig and o.noFlags, so that suggested commands repeat the empty value.
+// --kubelet-flags "" that it has no flags. ckpt then does not look for them on the node. hostOptions sets o.noConfig,
+// so that suggested commands repeat the empty --config.
 func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (opts host.Options, err error) {
+	if o.kubeletFlags.err != nil {
+		return opts, o.kubeletFlags.err
+	}
 	opts = setup.Reading(host.Options{
 		Root: o.root, Pipes: pipesOf(cmd),
-		Config: o.config, ConfigDir: o.configDir, Settings: settings,
+		Config: o.config, ConfigDir: o.configDir, Flags: o.kubeletFlags.line, Settings: settings,
 		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir,
 		Containers: o.containers, Pods: o.pods,
 		Only: kubelet.Kind(o.only), Whole: o.readAllFiles,
@@ -104,14 +107,6 @@ func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (opts hos
 	}
 	if opts.Only != "" && opts.Only != kubelet.CPU && opts.Only != kubelet.Memory {
 		return opts, unknownValueError("--only", o.only, []string{"cpu", "memory"})
-	}
-	if o.kubeletFlags != "" || cmd.Flags().Changed("kubelet-flags") {
-		line, err := config.ParseLine(o.kubeletFlags)
-		if err != nil {
-			return opts, fmt.Errorf("--kubelet-flags: %w", err)
-		}
-		opts.Flags = &line
-		o.noFlags = o.kubeletFlags == ""
 	}
 	o.noConfig = o.config == "" && cmd.Flags().Changed("config")
 	opts.NoConfig = o.noConfig
@@ -142,15 +137,12 @@ func (o *nodeFlags) sameNodeArgs() assess.NodeFlags {
 		}
 		return " --" + name + " " + termtext.ShellInput(value)
 	}
-	flags := assess.NodeFlags{
+	return assess.NodeFlags{
 		Local: arg("root", o.root) + arg("config", o.config) + arg("config-dir", o.configDir) + arg("containers", o.containers) +
 			arg("machine", o.description) + arg("sysfs", o.sysDir) + arg("procfs", o.procDir),
+		Kubelet:      o.kubeletFlags.line,
 		GatesAndOnly: arg("gates", strings.Join(o.gates, ",")) + arg("only", o.only),
 	}
-	if o.kubeletFlags != "" || o.noFlags {
-		flags.Kubelet = new(o.kubeletFlags)
-	}
-	return flags
 }
 
 // namedDir says how a suggested ckpt fix reaches the node in the directory dir, which the user has given as a PATH.

@@ -67,7 +67,8 @@ not start. ckpt finds the cause and repairs the files.
 		},
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
 			openPipes(cmd, args)
-			return maskKubeletFlags(cmd)
+			maskKubeletFlags(cmd)
+			return checkKubeletFlags(cmd)
 		},
 		SilenceUsage:  true,
 		SilenceErrors: true,

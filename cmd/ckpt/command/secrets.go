@@ -23,12 +23,10 @@ func showsSecrets(cmd *cobra.Command) bool {
 // maskKubeletFlags masks possible secrets in the value of --kubelet-flags before a command runs, unless --show-secrets
 // is given. The commands that ckpt suggests repeat that value, and would otherwise print the secrets. Masking does not
 // change ckpt's answer.
-func maskKubeletFlags(cmd *cobra.Command) error {
-	flags := cmd.Flag("kubelet-flags")
-	if flags == nil || showsSecrets(cmd) {
-		return nil
+func maskKubeletFlags(cmd *cobra.Command) {
+	if flags := kubeletFlagsOf(cmd); flags != nil && !showsSecrets(cmd) {
+		flags.line = new(secret.Line(*flags.line))
 	}
-	return flags.Value.Set(secret.Line(flags.Value.String()))
 }
 
 // maskWatcher passes output on unchanged. It records whether the output has masked text, and whether the output

@@ -3,8 +3,6 @@ package assess
 import (
 	"slices"
 	"strings"
-
-	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
 // ckpt trusts --kubelet-flags. So a suggested command must have the flags that the kubelet has when the operator runs that command.
@@ -15,11 +13,11 @@ func FlagsAfter(f NodeFlags, steps []Action) NodeFlags {
 	if f.Kubelet == nil || len(edits) == 0 {
 		return f
 	}
-	line, _ := config.ParseLine(*f.Kubelet) // the node was read with this line, so it is valid
+	line := *f.Kubelet
 	for _, a := range edits {
 		line = a.editLine(line)
 	}
-	f.Kubelet = new(line.String())
+	f.Kubelet = &line
 	return f
 }
 

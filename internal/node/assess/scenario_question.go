@@ -50,7 +50,7 @@ type NodeFlags struct {
 	// Local are the flags that name paths on this machine, such as --root, with a space before each.
 	Local string
 	// Kubelet is the masked value of --kubelet-flags, or nil if the user has not given that flag.
-	Kubelet *string
+	Kubelet *config.Line
 	// GatesAndOnly are --gates and --only, with a space before each.
 	GatesAndOnly string
 }
@@ -60,7 +60,7 @@ func (f NodeFlags) String() string {
 	if f.Kubelet == nil {
 		return f.Local + f.GatesAndOnly
 	}
-	return f.Local + " --kubelet-flags " + termtext.ShellWord(*f.Kubelet) + f.GatesAndOnly
+	return f.Local + " --kubelet-flags " + termtext.ShellWord(f.Kubelet.String()) + f.GatesAndOnly
 }
 
 // NamedDir says how to run ckpt fix on a node's directory that the user has given as a PATH.

@@ -13,6 +13,9 @@ import (
 // NewLine returns the command line with these arguments.
 func NewLine(args []string) Line { return Line{words: args}.withPaths() }
 
+// Args returns the arguments of the line.
+func (l Line) Args() []string { return slices.Clone(l.words) }
+
 // Flag is one flag of a command line.
 type Flag struct {
 	Name, Value string // the name has no leading dashes

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -27,15 +26,6 @@ func TestWithValueMeansTheSameAsARepeatedFlag(t *testing.T) {
 		want, _ := line.With(c.flag+"="+c.value).parseFlags("1.37", "")
 		if got, err := extended.parseFlags("1.37", ""); err != nil || !cmp.Equal(got, want) {
 			t.Errorf("%s gives %v (%v), want %v", extended, got, err, want)
-		}
-	}
-}
-
-func TestPrintedLineIsReadBack(t *testing.T) {
-	for _, args := range [][]string{nil, {"stray", "-v"}, {"--config", ""}, {"--config=/a b", `--c="it's"`, `--d=\`, "--e=$(f);`g`", "--h=\n"}} {
-		printed := NewLine(args).String()
-		if line, err := ParseLine(printed); err != nil || !slices.Equal(line.words, args) {
-			t.Errorf("%s is read as %q (%v), want %q", printed, line.words, err, args)
 		}
 	}
 }

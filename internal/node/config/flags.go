@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/kubeckpt/ckpt/internal/text/termtext"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -42,44 +41,6 @@ type Line struct {
 	Config, DropInDir, RootDir, Hostname, Kubeconfig string
 	// NoConfig is set if --config is given with an empty value.
 	NoConfig bool
-}
-
-// maxLine bounds the bytes of a command line. It is the longest single argument that Linux passes to a program.
-const maxLine = 128 << 10
-
-// ParseLine splits a kubelet's command line into words, as a shell does. The program's name is optional. It fails only
-// for bad quoting or excessive length; the flags are checked later, for each release.
-func ParseLine(line string) (l Line, err error) {
-	if len(line) > maxLine {
-		return l, fmt.Errorf("the command line has %d bytes, but the limit is %d", len(line), maxLine)
-	}
-	l.words, err = SplitShellWords(line)
-	if err != nil {
-		return l, err
-	}
-	// A first word without a dash is the program's name, which is dropped.
-	if len(l.words) > 0 && !strings.HasPrefix(l.words[0], "-") {
-		name, _, _ := strings.Cut(strings.TrimSuffix(l.words[0], ":"), "=")
-		if (Flag{Name: name}).tableRow().name != "" {
-			return Line{}, fmt.Errorf("%s lacks its dashes; write --%s=VALUE", name, name)
-		}
-		l.words = l.words[1:]
-	}
-	return l.withPaths(), nil
-}
-
-// String returns the line as [ParseLine] reads it. ParseLine expands nothing, so few words need quotes.
-func (l Line) String() string {
-	quoted := slices.Clone(l.words)
-	for i, word := range quoted {
-		if word == "" || strings.ContainsAny(word, " \t\r\n'\"\\") {
-			quoted[i] = termtext.ShellWord(word)
-		}
-	}
-	if len(l.words) > 0 && !strings.HasPrefix(l.words[0], "-") { // this word must not be taken for the program's name
-		quoted = slices.Insert(quoted, 0, "kubelet")
-	}
-	return strings.Join(quoted, " ")
 }
 
 // withPaths returns the line with its fields, such as Config and RootDir, filled in from its flags. It does not

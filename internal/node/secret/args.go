@@ -1,15 +1,12 @@
 package secret
 
 import (
-	"path"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
-	"github.com/kubeckpt/ckpt/internal/text/termtext"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -49,26 +46,11 @@ func Args(args []string, exists func(path string) bool) []string {
 
 // Line masks a kubelet's command line that a user has given. ckpt gives the same answer for the masked line as for the original, so
 // suggested commands can repeat the masked line.
-func Line(line string) string {
-	args, err := config.SplitShellWords(line)
-	if err != nil {
-		return newRedactor(nil).redact(line) // this keeps the quotes, so the masked line fails to split in the same way
-	}
+func Line(line config.Line) config.Line {
 	// The node cannot be asked yet whether a path exists, so any plausible one is kept. A path may have spaces, but an assignment
 	// or a flag in it shows a misplaced quote.
 	isPlausiblePath := func(file string) bool { return !strings.Contains(file, "=") && !strings.Contains(file, " -") }
-	masked := Args(args, isPlausiblePath)
-	startsWithProgram := len(args) > 0 && IsPath(args[0]) && path.Base(args[0]) == "kubelet"
-	if startsWithProgram {
-		masked[0] = args[0]
-	}
-	if slices.Equal(masked, args) {
-		return line
-	}
-	for i, word := range masked {
-		masked[i] = termtext.ShellWord(word)
-	}
-	return strings.Join(masked, " ")
+	return config.NewLine(Args(line.Args(), isPlausiblePath))
 }
 
 // FlagName returns the name of a flag, given without its dashes, if it looks like a name that a person has chosen, or has only

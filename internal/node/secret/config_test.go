@@ -71,13 +71,13 @@ func TestArgs(t *testing.T) {
 
 func TestLine(t *testing.T) {
 	for line, want := range map[string]string{
-		`/usr/bin/kubelet --root-dir "/my dir"  --v=2`: `/usr/bin/kubelet --root-dir "/my dir"  --v=2`,
-		`--root-dir=a/kubelet --token hunter2`:         `--root-dir=a/kubelet --token '********'`,
-		`--config="/a --token=hunter2"`:                `'--config=/a ********'`,
-		`--config='hunter2`:                            `--config='REDACTED-1`,
+		`--root-dir '/my dir' --v=2`:           `--root-dir '/my dir' --v=2`,
+		`--root-dir=a/kubelet --token hunter2`: `--root-dir=a/kubelet --token ********`,
+		`--config="/a --token=hunter2"`:        `'--config=/a ********'`,
 	} {
-		if got := Line(line); got != want {
-			t.Errorf("Line(%s) = %s, want %s", line, got, want)
+		parsed, err := config.ParseLine(line)
+		if got := Line(parsed).String(); err != nil || got != want {
+			t.Errorf("Line(%s) = %s (%v), want %s", line, got, err, want)
 		}
 	}
 }

@@ -1,0 +1,181 @@
+package config
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+)
+
+// maxLine bounds the bytes of a command line. It is the longest single argument that Linux passes to a program.
+const maxLine = 128 << 10
+
+// ParseLine reads a kubelet's flags as a user gives them: as a command line, a JSON list of strings, or one variable.
+// It drops the program's name, and fails if it would have to ignore any other part. The flags themselves are checked
+// later, for each release.
+//
+// The text may contain secrets, so an error quotes only the name of a known flag.
+func ParseLine(text string) (Line, error) {
+	if len(text) > maxLine {
+		return Line{}, fmt.Errorf("the command line has %d bytes, but the limit is %d", len(text), maxLine)
+	}
+	var args []string
+	var err error
+	switch trimmed, variable := strings.TrimSpace(text), flagsVariable().FindStringSubmatch(text); {
+	case trimmed == "null", trimmed == "{}": // what jq and yq print if there are no flags
+	case strings.HasPrefix(trimmed, "["):
+		args, err = splitJSONList(trimmed)
+	case variable != nil && !isFlagName(variable[1]):
+		_, value, _ := strings.Cut(text, "=")
+		args, err = splitVariable(value)
+	default:
+		args, err = SplitShellWords(text)
+	}
+	if err != nil {
+		return Line{}, err
+	}
+	if len(args) > 0 && !looksLikeFlag(args[0]) {
+		if err := checkProgram(args[0], len(args) == 1); err != nil {
+			return Line{}, err
+		}
+		args = args[1:]
+	}
+	if flag := joinedFlag(args); flag != "" {
+		return Line{}, fmt.Errorf("%s is inside another argument; put an ordinary space, outside any inner quotes, before each flag", flag)
+	}
+	return NewLine(args), nil
+}
+
+// String returns the flags on one line, as [ParseLine] reads them. ParseLine expands nothing, so few words need quotes.
+func (l Line) String() string {
+	args := slices.Clone(l.words)
+	if len(args) > 0 && !looksLikeFlag(args[0]) { // this word must not be taken for the program's name
+		args = slices.Insert(args, 0, "kubelet")
+	}
+	// Only JSON can show a line break or a tab within an argument in a form that can be pasted.
+	if strings.ContainsFunc(strings.Join(args, ""), unicode.IsControl) {
+		list, _ := json.Marshal(args) // strings can always be encoded
+		return string(list)
+	}
+	for i, word := range args {
+		if word == "" || strings.ContainsAny(word, ` '"\`) {
+			args[i] = termtext.ShellWord(word)
+		}
+	}
+	return strings.Join(args, " ")
+}
+
+func looksLikeFlag(word string) bool { return len(word) > 1 && word[0] == '-' }
+
+func isFlagName(name string) bool { return Flag{Name: strings.ReplaceAll(name, "_", "-")}.Upstream() }
+
+func splitJSONList(text string) (args []string, err error) {
+	var list []*string // a plain string would accept null
+	if json.Unmarshal([]byte(text), &list) != nil || slices.Contains(list, nil) {
+		return nil, errors.New("the value starts with [, but is not a JSON list of strings")
+	}
+	for _, arg := range list {
+		args = append(args, *arg)
+	}
+	return args, nil
+}
+
+var (
+	// flagsVariable matches the start of a variable whose value is empty or begins with a flag. The group is its name.
+	flagsVariable     = lazyregexp.New(`^\s*(?:export\s+)?(\w+)=(?:$|\s|"\s*"|'\s*'|["']?[\s\\"']*-[-v])`)
+	variableOrComment = lazyregexp.New(`^([A-Z_][A-Z0-9_]*=|[#;])`)
+)
+
+// splitVariable splits the text after the equals sign of a variable. More flags may follow a quoted value.
+func splitVariable(value string) ([]string, error) {
+	args, err := SplitShellWords(value)
+	if err != nil {
+		return nil, err
+	}
+	if strings.HasPrefix(value, `"`) || strings.HasPrefix(value, `'`) {
+		inQuotes, err := SplitShellWords(args[0])
+		if err != nil {
+			return nil, err
+		}
+		args = append(inQuotes, args[1:]...)
+	}
+	strays := NewLine(args).withoutFlags(func(Flag) bool { return true }).words
+	if slices.ContainsFunc(strays, variableOrComment().MatchString) {
+		return nil, errors.New("the variable is followed by another variable or a comment")
+	}
+	return args, nil
+}
+
+var (
+	// programPath matches names such as start-kubelet.sh, $SNAP/kubelet and C:\k\kubelet.exe.
+	programPath = lazyregexp.New(`^([A-Za-z]:)?([\pL\w ~${}().+@%/\\-]*[/\\])?[\d._-]*\pL[\pL\w.+@-]*$`)
+	// settingsPath matches the files that flags are kept in, whose paths look like those of programs.
+	settingsPath = lazyregexp.New(`(^|/)(etc/(default|sysconfig|conf\.d)|args)/[^/]*$|\.(env|conf|ya?ml|json|service)$`)
+)
+
+// checkProgram returns an error unless word, the first word of a command line, can be dropped as the program's name.
+func checkProgram(word string, isAlone bool) error {
+	if word == "" {
+		return nil
+	}
+	key, program, hasKey := strings.Cut(word, "=")
+	if name := strings.TrimSuffix(key, ":"); isFlagName(name) {
+		return fmt.Errorf("%s lacks its dashes; write --%s=VALUE", name, name)
+	}
+	if !hasKey {
+		program = word
+	} else if key == "ExecStart" {
+		program = strings.TrimLeft(program, "-+!:") // systemd's prefixes
+	}
+	isKubelet := program == "kubelet" || strings.HasSuffix(program, "bin/kubelet")
+	isSetting := hasKey && key != "ExecStart" && !isKubelet // cpuManagerPolicy=static, but not command=/usr/bin/kubelet
+	switch {
+	case strings.HasPrefix(word, "#"):
+		return errors.New("the value starts with a comment")
+	case joinedFlag([]string{word}) != "":
+		return errors.New("the first word is not a flag, but has flags inside it")
+	case isSetting:
+		return errors.New("the first word is an assignment, but its value does not start with a flag")
+	case settingsPath().MatchString(program):
+		return errors.New("the first word names a file, but ckpt needs the flags themselves")
+	case !programPath().MatchString(program):
+		return errors.New("the first word is neither a flag nor the name of a program")
+	case isAlone && !isKubelet:
+		return errors.New("the value is a single word, and that word is not a flag")
+	}
+	return nil
+}
+
+// innerFlag matches a possible flag. The groups are the comma or space before it, the flag, and the equals sign after it.
+var innerFlag = lazyregexp.New(`([,\pZ\pC]["']?)?(--\w+(?:-\w+)*|-v\b)(=)?`)
+
+// joinedFlag returns a known flag that is inside another argument, or "" if there is none. Such a flag follows a comma
+// or any kind of space. It may also have no separator, because a shell drops the null bytes of /proc/PID/cmdline.
+func joinedFlag(args []string) string {
+	for _, arg := range NewLine(args).withoutFlags(Flag.hasValidLabels).words {
+		for _, match := range innerFlag().FindAllStringSubmatch(strings.TrimLeft(arg, "-"), -1) {
+			hasSeparator, flag, hasValue := match[1] != "", match[2], match[3] != ""
+			isGlued := hasValue && flag != "-v"
+			if (hasSeparator || isGlued) && isFlagName(strings.TrimLeft(flag, "-")) {
+				return flag
+			}
+		}
+	}
+	return ""
+}
+
+// hasValidLabels reports whether the flag's value is a valid list of labels or taints. Those may have a key such as a--config.
+func (f Flag) hasValidLabels() bool {
+	if f.Name == "register-with-taints" {
+		return checkTaints(f.Value) == nil
+	}
+	return f.Name == "node-labels" && !slices.ContainsFunc(strings.Split(f.Value, ","), func(label string) bool {
+		key, value, _ := strings.Cut(label, "=")
+		return !isLabel(key, value)
+	})
+}
