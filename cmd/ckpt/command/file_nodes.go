@@ -13,6 +13,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
@@ -39,6 +40,8 @@ type fileNodes struct {
 	worst map[string]assess.Outcome
 	// skippedNode is set once a flag has kept a file from being judged with its node.
 	skippedNode bool
+	// leftoverNotes are about the files that remain in the default directory, although their kubelet uses another one.
+	leftoverNotes []string
 	// settings say what flags such as --set mean for the files that are judged without a node. flagsForFiles sets them.
 	settings fileSettings
 }
@@ -77,8 +80,13 @@ func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bo
 		return n.snap, true, nil
 	}
 	// The kubelet may know the file's directory by another name.
-	file, isUsed := host.PathInKubeletDir(n.o.newReader(n.cmd), at.Root, n.snap.Dir, name)
-	return n.snap, isUsed && assess.Covers(n.snap, file), nil
+	usedAs, isUsed := host.PathInKubeletDir(n.o.newReader(n.cmd), at.Root, n.snap.Dir, name)
+	hasMoved := func(f kubelet.File) bool { return f.Path(node.StateDir) == file && f.Path(n.snap.Dir) != file }
+	if !isUsed && slices.ContainsFunc(kubelet.Files(), hasMoved) {
+		n.leftoverNotes = collections.AppendUnique(n.leftoverNotes, "the kubelet keeps its state files in "+n.snap.Dir+
+			" (--root-dir), so the files in "+filepath.Dir(name)+" do not show whether it will start")
+	}
+	return n.snap, isUsed && assess.Covers(n.snap, usedAs), nil
 }
 
 // loadNode makes n.where and n.snap describe the node below root. It does not read the same node twice in a row.
@@ -263,11 +271,14 @@ func onlyFileGates(gates []string) (kept []string) {
 	return kept
 }
 
-// noteWhatWasNotChecked prints a note if a flag kept files from being checked against their node.
+// noteWhatWasNotChecked says why files were not checked against their node, if a flag or the kubelet's --root-dir is the reason.
 func (n *fileNodes) noteWhatWasNotChecked() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.skippedNode {
 		printNote(n.cmd, "the files were not checked against their node, because of --kind, --policy or a release that ckpt does not simulate")
+	}
+	for _, note := range n.leftoverNotes {
+		printNote(n.cmd, note)
 	}
 }
