@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
@@ -24,10 +23,13 @@ func ParseLine(text string) (Line, error) {
 	if len(text) > maxLine {
 		return Line{}, fmt.Errorf("the command line has %d bytes, but the limit is %d", len(text), maxLine)
 	}
+	text = strings.TrimPrefix(text, "\ufeff") // the byte order mark of a file from Windows
 	var args []string
 	var err error
 	switch trimmed, variable := strings.TrimSpace(text), flagsVariable().FindStringSubmatch(text); {
 	case trimmed == "null", trimmed == "{}": // what jq and yq print if there are no flags
+	case strings.HasPrefix(trimmed, "#"):
+		err = errors.New("the value starts with a comment")
 	case strings.HasPrefix(trimmed, "["):
 		args, err = splitJSONList(trimmed)
 	case variable != nil && !isFlagName(variable[1]):
@@ -46,7 +48,7 @@ func ParseLine(text string) (Line, error) {
 		args = args[1:]
 	}
 	if flag := joinedFlag(args); flag != "" {
-		return Line{}, fmt.Errorf("%s is inside another argument; put an ordinary space, outside any inner quotes, before each flag", flag)
+		return Line{}, fmt.Errorf("%s is inside another argument, because of a comma, a quote, or a missing or unusual space", flag)
 	}
 	return NewLine(args), nil
 }
@@ -58,7 +60,7 @@ func (l Line) String() string {
 		args = slices.Insert(args, 0, "kubelet")
 	}
 	// Only JSON can show a line break or a tab within an argument in a form that can be pasted.
-	if strings.ContainsFunc(strings.Join(args, ""), unicode.IsControl) {
+	if all := strings.Join(args, ""); termtext.Sanitize(all) != all {
 		list, _ := json.Marshal(args) // strings can always be encoded
 		return string(list)
 	}
@@ -88,7 +90,7 @@ func splitJSONList(text string) (args []string, err error) {
 var (
 	// flagsVariable matches the start of a variable whose value is empty or begins with a flag. The group is its name.
 	flagsVariable     = lazyregexp.New(`^\s*(?:export\s+)?(\w+)=(?:$|\s|"\s*"|'\s*'|["']?[\s\\"']*-[-v])`)
-	variableOrComment = lazyregexp.New(`^([A-Z_][A-Z0-9_]*=|[#;])`)
+	variableOrComment = lazyregexp.New(`^([A-Z_][A-Z0-9_]*=|\w+=-|[#;])`)
 )
 
 // splitVariable splits the text after the equals sign of a variable. More flags may follow a quoted value.
@@ -98,6 +100,9 @@ func splitVariable(value string) ([]string, error) {
 		return nil, err
 	}
 	if strings.HasPrefix(value, `"`) || strings.HasPrefix(value, `'`) {
+		if strings.HasSuffix(strings.TrimSpace(value), value[:1]+";") { // systemd adds it to the value, but a shell does not
+			return nil, errors.New("the variable is followed by a semicolon")
+		}
 		inQuotes, err := SplitShellWords(args[0])
 		if err != nil {
 			return nil, err
@@ -105,8 +110,8 @@ func splitVariable(value string) ([]string, error) {
 		args = append(inQuotes, args[1:]...)
 	}
 	strays := NewLine(args).withoutFlags(func(Flag) bool { return true }).words
-	if slices.ContainsFunc(strays, variableOrComment().MatchString) {
-		return nil, errors.New("the variable is followed by another variable or a comment")
+	if slices.ContainsFunc(strays, variableOrComment().MatchString) || (len(args) > 0 && !looksLikeFlag(args[0])) {
+		return nil, errors.New("the variable is followed by other text, such as another variable or a comment")
 	}
 	return args, nil
 }
@@ -115,37 +120,38 @@ var (
 	// programPath matches names such as start-kubelet.sh, $SNAP/kubelet and C:\k\kubelet.exe.
 	programPath = lazyregexp.New(`^([A-Za-z]:)?([\pL\w ~${}().+@%/\\-]*[/\\])?[\d._-]*\pL[\pL\w.+@-]*$`)
 	// settingsPath matches the files that flags are kept in, whose paths look like those of programs.
-	settingsPath = lazyregexp.New(`(^|/)(etc/(default|sysconfig|conf\.d)|args)/[^/]*$|\.(env|conf|ya?ml|json|service)$`)
+	settingsPath  = lazyregexp.New(`(^|/)(etc/(default|sysconfig|conf\.d)|args)/[^/]*$|\.(env|conf|ya?ml|json|service|txt|args|flags)$`)
+	variableName  = lazyregexp.New(`^\$[\w{}]+$|^[A-Z0-9]+_[A-Z0-9_]+$`)
+	emptyVariable = lazyregexp.New(`^(Environment=)?\w+=$`)
 )
 
 // checkProgram returns an error unless word, the first word of a command line, can be dropped as the program's name.
 func checkProgram(word string, isAlone bool) error {
-	if word == "" {
-		return nil
-	}
 	key, program, hasKey := strings.Cut(word, "=")
 	if name := strings.TrimSuffix(key, ":"); isFlagName(name) {
 		return fmt.Errorf("%s lacks its dashes; write --%s=VALUE", name, name)
 	}
 	if !hasKey {
 		program = word
-	} else if key == "ExecStart" {
-		program = strings.TrimLeft(program, "-+!:") // systemd's prefixes
 	}
-	isKubelet := program == "kubelet" || strings.HasSuffix(program, "bin/kubelet")
-	isSetting := hasKey && key != "ExecStart" && !isKubelet // cpuManagerPolicy=static, but not command=/usr/bin/kubelet
+	isCommand := key == "ExecStart" || key == "command"   // as in the files of systemd and OpenRC
+	isBinary := strings.HasSuffix(program, "bin/kubelet") // /data/kubelet may be a directory
 	switch {
-	case strings.HasPrefix(word, "#"):
-		return errors.New("the value starts with a comment")
+	case word == "", emptyVariable().MatchString(word): // there is nothing to lose
+		return nil
 	case joinedFlag([]string{word}) != "":
 		return errors.New("the first word is not a flag, but has flags inside it")
-	case isSetting:
+	case isCommand && !isAlone:
+		return nil
+	case hasKey && !isCommand && !isBinary:
 		return errors.New("the first word is an assignment, but its value does not start with a flag")
+	case variableName().MatchString(program):
+		return errors.New("the first word names a variable, but ckpt does not expand variables")
 	case settingsPath().MatchString(program):
 		return errors.New("the first word names a file, but ckpt needs the flags themselves")
 	case !programPath().MatchString(program):
 		return errors.New("the first word is neither a flag nor the name of a program")
-	case isAlone && !isKubelet:
+	case isAlone && program != "kubelet" && !isBinary:
 		return errors.New("the value is a single word, and that word is not a flag")
 	}
 	return nil
@@ -155,13 +161,14 @@ func checkProgram(word string, isAlone bool) error {
 var innerFlag = lazyregexp.New(`([,\pZ\pC]["']?)?(--\w+(?:-\w+)*|-v\b)(=)?`)
 
 // joinedFlag returns a known flag that is inside another argument, or "" if there is none. Such a flag follows a comma
-// or any kind of space. It may also have no separator, because a shell drops the null bytes of /proc/PID/cmdline.
+// or any kind of space. A flag with an equals sign needs no separator, because a shell drops the null bytes of /proc/PID/cmdline.
 func joinedFlag(args []string) string {
 	for _, arg := range NewLine(args).withoutFlags(Flag.hasValidLabels).words {
 		for _, match := range innerFlag().FindAllStringSubmatch(strings.TrimLeft(arg, "-"), -1) {
 			hasSeparator, flag, hasValue := match[1] != "", match[2], match[3] != ""
-			isGlued := hasValue && flag != "-v"
-			if (hasSeparator || isGlued) && isFlagName(strings.TrimLeft(flag, "-")) {
+			name := strings.TrimLeft(flag, "-")
+			isGlued := hasValue && name != "v" // one letter can match by chance
+			if (hasSeparator || isGlued) && isFlagName(name) {
 				return flag
 			}
 		}
@@ -176,6 +183,6 @@ func (f Flag) hasValidLabels() bool {
 	}
 	return f.Name == "node-labels" && !slices.ContainsFunc(strings.Split(f.Value, ","), func(label string) bool {
 		key, value, _ := strings.Cut(label, "=")
-		return !isLabel(key, value)
+		return label != "" && !isLabel(strings.TrimSpace(key), strings.TrimSpace(value))
 	})
 }
