@@ -83,8 +83,8 @@ func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bo
 	usedAs, isUsed := host.PathInKubeletDir(n.o.newReader(n.cmd), at.Root, n.snap.Dir, name)
 	hasMoved := func(f kubelet.File) bool { return f.Path(node.StateDir) == file && f.Path(n.snap.Dir) != file }
 	if !isUsed && slices.ContainsFunc(kubelet.Files(), hasMoved) {
-		n.leftoverNotes = collections.AppendUnique(n.leftoverNotes, "the kubelet keeps its state files in "+n.snap.Dir+
-			" (--root-dir), so the files in "+filepath.Dir(name)+" do not show whether it will start")
+		n.leftoverNotes = collections.AppendUnique(n.leftoverNotes, "the kubelet has --root-dir="+n.snap.Dir+", so the files in "+
+			path.Join(at.Root, node.StateDir)+" do not show whether it will start; check the whole node")
 	}
 	return n.snap, isUsed && assess.Covers(n.snap, usedAs), nil
 }

@@ -7,7 +7,7 @@ import (
 )
 
 func TestLeftoverFileGetsANoteOnTheKubeletsDirectory(t *testing.T) {
-	const note, oldDir = "keeps its state files in /data ", " host/var/lib/kubelet/"
+	const note, oldDir = "the kubelet has --root-dir=/data,", " host/var/lib/kubelet/"
 	n := madeHere(t)
 	n.Others = map[string]string{
 		kubeletUnit:                 "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml --root-dir=/data\n",

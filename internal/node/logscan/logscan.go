@@ -30,8 +30,8 @@ type Report struct {
 	NoEntries, Cut bool
 	// Findings are the known messages, the newest first, but message.NoActuatedRecord last. Each is listed once per host.
 	Findings []*Finding
-	// Implied are the known messages that only a line about memory totals explains. They tell a reader nothing new, but
-	// programs rely on their IDs.
+	// Implied are the messages that are left out of Findings only because a line about memory totals explains them.
+	// They tell a reader nothing new, but programs rely on their IDs.
 	Implied []*Finding
 	// Harmless are the messages that only look like faults.
 	Harmless []*Finding
