@@ -42,7 +42,7 @@ func (f *kubeletFlags) String() string {
 
 func (f *kubeletFlags) Set(value string) error {
 	if f.line != nil && f.typed != value {
-		printNote(f.cmd, "--kubelet-flags takes all flags in one value, so an earlier value is not read")
+		printNote(f.cmd, "--kubelet-flags is given more than once, and an earlier value is not read; put all flags into one value")
 	}
 	line, err := config.ParseLine(value)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
-const headerWithSecret = "--manifest-url-header=Authorization:Zq8x31LmPw7R"
+const headerWithSecret = "--manifest-url-header=Authorization:" + marker
 
 // damagedInDocker writes a node to the directory "host". Its CPU file is damaged, and only a flag sets the static policy.
 func damagedInDocker(t *testing.T) (cpuFile string, intact []byte) {
@@ -42,7 +42,7 @@ func TestCopiedKubeletFlagsGiveAWorkingFix(t *testing.T) {
 			_, step, _ := strings.Cut(out, "sudo ckpt fix")
 			step, _, _ = strings.Cut(step, "\n")
 			args, err := config.SplitShellWords("fix --yes" + step)
-			if code != exitBad || err != nil || !strings.Contains(step, "--root host") || strings.Contains(out+errs, "Zq8x") {
+			if code != exitBad || err != nil || !strings.Contains(step, "--root host") || strings.Contains(out+errs, marker[:4]) {
 				t.Fatalf("exit code %d, want a bad answer with a fix and without the secret (%v):\n%s%s", code, err, out, errs)
 			}
 			code, out, errs = runCkpt(args...)
@@ -65,9 +65,9 @@ func TestEveryCommandRefusesUnreadableKubeletFlags(t *testing.T) {
 		"adopt --root host --in-place --kubelet 1.37": exitUsage, "fix --root host --yes --kubelet 1.37": exitUsage,
 		"fix --root host --undo": exitUsage, "fix --root host --boot --kubelet 1.37": exitGood,
 	} {
-		for _, value := range []string{"/etc/default/kubelet", "Zq8x31LmPw7R", headerWithSecret + ",--cpu-manager-policy=static"} {
+		for _, value := range []string{"/etc/default/kubelet", marker, headerWithSecret + ",--cpu-manager-policy=static"} {
 			code, out, errs := runCkpt(append(strings.Fields(command), "--kubelet-flags", value)...)
-			if code != want || out != "" || !strings.Contains(errs, "--kubelet-flags='--NAME=VALUE") || strings.Contains(errs, "Zq8x") {
+			if code != want || out != "" || !strings.Contains(errs, "--kubelet-flags='--NAME=VALUE") || strings.Contains(errs, marker[:4]) {
 				t.Errorf("ckpt %s with %s exits %d, want %d, the right form and no secret:\n%s%s", command, value, code, want, out, errs)
 			}
 			got, _ := os.ReadFile(cpuFile)
@@ -85,7 +85,7 @@ func TestLastKubeletFlagsCount(t *testing.T) {
 	for _, earlier := range []string{"--cpu-manager-policy=none", "/etc/default/kubelet", headerWithSecret} {
 		line := "verify --root host --kubelet-flags=" + earlier + good
 		says(t, line, exitGood, note)
-		saysNot(t, line, "Zq8x")
+		saysNot(t, line, marker[:4])
 	}
 	says(t, "collect out --root host --kubelet-flags="+good, exitGood, note)
 	saysNot(t, "verify --root host"+good+good, note)

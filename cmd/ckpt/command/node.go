@@ -81,7 +81,7 @@ func (f podListFlag) Set(path string) error {
 // --kubelet-flags "" that it has no flags. ckpt then does not look for them on the node. hostOptions sets o.noConfig,
 // so that suggested commands repeat the empty --config.
 func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (opts host.Options, err error) {
-	if o.kubeletFlags.err != nil {
+	if o.kubeletFlags.err != nil { // checkKubeletFlags lets ckpt fix --boot get this far
 		return opts, o.kubeletFlags.err
 	}
 	opts = setup.Reading(host.Options{

@@ -124,6 +124,9 @@ func (obj *fileObject) addContent(f File, o Options) {
 	}
 	if f.Log != nil {
 		obj.Log = logObjectOf(f.Log, o)
+		for _, implied := range f.Log.Implied {
+			obj.Log.Messages = append(obj.Log.Messages, messageObjectOf(implied, o))
+		}
 	}
 	if f.LogNode != nil {
 		obj.LogNode = f.nodeOfLog().object(o)

@@ -95,7 +95,7 @@ type errorObject struct {
 // fatal error that ckpt does not know.
 func logObjectOf(log *logscan.Report, o Options) *logObject {
 	obj := &logObject{Lines: log.Lines, Messages: []messageObject{}, Dropped: log.Dropped}
-	for _, f := range slices.Concat(log.Findings, log.Implied) {
+	for _, f := range log.Findings {
 		obj.Messages = append(obj.Messages, messageObjectOf(f, o))
 	}
 	if e := log.Unknown; e != nil {
@@ -263,7 +263,6 @@ const maxMessages = 8
 // with its cause and next step. If the log's node was checked too, the answer for that node follows.
 func (f File) writeLog(p *page.Page, o Options) {
 	log := logObjectOf(f.Log, o)
-	log.Messages = log.Messages[:len(f.Log.Findings)] // the implied messages are only for programs
 	if log.UnknownError != nil {
 		f.writeUnknownError(p, log.UnknownError)
 	} else if len(log.Messages) == 0 {

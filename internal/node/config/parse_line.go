@@ -26,7 +26,9 @@ func ParseLine(text string) (Line, error) {
 	text = strings.TrimPrefix(text, "\ufeff") // the byte order mark of a file from Windows
 	var args []string
 	var err error
-	switch trimmed, variable := strings.TrimSpace(text), flagsVariable().FindStringSubmatch(text); {
+	trimmed := strings.TrimSpace(text)
+	variable := flagsVariable().FindStringSubmatch(text)
+	switch {
 	case trimmed == "null", trimmed == "{}": // what jq and yq print if there are no flags
 	case strings.HasPrefix(trimmed, "#"):
 		err = errors.New("the value starts with a comment")
@@ -47,19 +49,20 @@ func ParseLine(text string) (Line, error) {
 		}
 		args = args[1:]
 	}
-	if flag := joinedFlag(args); flag != "" {
+	line := NewLine(args)
+	if flag := line.joinedFlag(); flag != "" {
 		return Line{}, fmt.Errorf("%s is inside another argument, because of a comma, a quote, or a missing or unusual space", flag)
 	}
-	return NewLine(args), nil
+	return line, nil
 }
 
 // String returns the flags on one line, as [ParseLine] reads them. ParseLine expands nothing, so few words need quotes.
 func (l Line) String() string {
-	args := slices.Clone(l.words)
+	args := l.Args()
 	if len(args) > 0 && !looksLikeFlag(args[0]) { // this word must not be taken for the program's name
 		args = slices.Insert(args, 0, "kubelet")
 	}
-	// Only JSON can show a line break or a tab within an argument in a form that can be pasted.
+	// ckpt prints a line break or a tab as an escape, which a shell would not decode. The escapes of JSON survive pasting.
 	if all := strings.Join(args, ""); termtext.Sanitize(all) != all {
 		list, _ := json.Marshal(args) // strings can always be encoded
 		return string(list)
@@ -77,7 +80,7 @@ func looksLikeFlag(word string) bool { return len(word) > 1 && word[0] == '-' }
 func isFlagName(name string) bool { return Flag{Name: strings.ReplaceAll(name, "_", "-")}.Upstream() }
 
 func splitJSONList(text string) (args []string, err error) {
-	var list []*string // a plain string would accept null
+	var list []*string // with []string, a null in the list would go unnoticed
 	if json.Unmarshal([]byte(text), &list) != nil || slices.Contains(list, nil) {
 		return nil, errors.New("the value starts with [, but is not a JSON list of strings")
 	}
@@ -100,7 +103,8 @@ func splitVariable(value string) ([]string, error) {
 		return nil, err
 	}
 	if strings.HasPrefix(value, `"`) || strings.HasPrefix(value, `'`) {
-		if strings.HasSuffix(strings.TrimSpace(value), value[:1]+";") { // systemd adds it to the value, but a shell does not
+		// A semicolon after the closing quote is ambiguous: systemd adds it to the value, but a shell does not.
+		if strings.HasSuffix(strings.TrimSpace(value), value[:1]+";") {
 			return nil, errors.New("the variable is followed by a semicolon")
 		}
 		inQuotes, err := SplitShellWords(args[0])
@@ -137,10 +141,10 @@ func checkProgram(word string, isAlone bool) error {
 	isCommand := key == "ExecStart" || key == "command"   // as in the files of systemd and OpenRC
 	isBinary := strings.HasSuffix(program, "bin/kubelet") // /data/kubelet may be a directory
 	switch {
-	case word == "", emptyVariable().MatchString(word): // there is nothing to lose
+	case word == "", emptyVariable().MatchString(word): // dropping such a word loses no flag
 		return nil
-	case joinedFlag([]string{word}) != "":
-		return errors.New("the first word is not a flag, but has flags inside it")
+	case NewLine([]string{word}).joinedFlag() != "":
+		return errors.New("the first word has flags inside it, but other text comes before them")
 	case isCommand && !isAlone:
 		return nil
 	case hasKey && !isCommand && !isBinary:
@@ -161,9 +165,10 @@ func checkProgram(word string, isAlone bool) error {
 var innerFlag = lazyregexp.New(`([,\pZ\pC]["']?)?(--\w+(?:-\w+)*|-v\b)(=)?`)
 
 // joinedFlag returns a known flag that is inside another argument, or "" if there is none. Such a flag follows a comma
-// or any kind of space. A flag with an equals sign needs no separator, because a shell drops the null bytes of /proc/PID/cmdline.
-func joinedFlag(args []string) string {
-	for _, arg := range NewLine(args).withoutFlags(Flag.hasValidLabels).words {
+// or any kind of space. A flag with an equals sign also counts if it directly follows other text. That happens with
+// $(cat /proc/PID/cmdline), because the shell drops the null bytes between the arguments.
+func (l Line) joinedFlag() string {
+	for _, arg := range l.withoutFlags(Flag.hasValidLabels).words {
 		for _, match := range innerFlag().FindAllStringSubmatch(strings.TrimLeft(arg, "-"), -1) {
 			hasSeparator, flag, hasValue := match[1] != "", match[2], match[3] != ""
 			name := strings.TrimLeft(flag, "-")
@@ -176,7 +181,8 @@ func joinedFlag(args []string) string {
 	return ""
 }
 
-// hasValidLabels reports whether the flag's value is a valid list of labels or taints. Those may have a key such as a--config.
+// hasValidLabels reports whether the flag's value is a valid list of labels or taints. A valid key can contain
+// the name of a flag, as in a--config=b.
 func (f Flag) hasValidLabels() bool {
 	if f.Name == "register-with-taints" {
 		return checkTaints(f.Value) == nil

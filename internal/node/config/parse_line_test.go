@@ -75,7 +75,8 @@ func TestUnreadableFlagsAreRefused(t *testing.T) {
 }
 
 func TestPrintedLineIsReadBack(t *testing.T) {
-	for _, args := range [][]string{nil, {"stray", "-v"}, {"-"}, {"--config", ""}, {"--config=/a b", `--c="it's"`, `--d=\`, "--e=$(f);`g`"}, {"--h=\r\n"}} {
+	needQuotes := []string{"--config=/a b", `--c="it's"`, `--d=\`, "--e=$(f);`g`"}
+	for _, args := range [][]string{nil, {"stray", "-v"}, {"-"}, {"--config", ""}, needQuotes, append(needQuotes, "--h=\n"), {"--h=\r\n"}} {
 		requireReadBack(t, NewLine(args))
 	}
 }

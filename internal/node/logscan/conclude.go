@@ -55,7 +55,7 @@ func (s *scanner) conclude() {
 	s.Findings = append(s.Findings, missingRecords...)
 }
 
-// hasOnlyMemoryTotals recognises the short line of newer kubelets, which names no NUMA node.
+// hasOnlyMemoryTotals reports whether f is the line in which newer kubelets log two different totals, but no NUMA node.
 func (f *Finding) hasOnlyMemoryTotals() bool {
 	return f.Entry.ID == message.MemoryAmountsChanged && f.Values["node"] == ""
 }
