@@ -9,7 +9,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 const cgroupMount = "/sys/fs/cgroup"
@@ -61,13 +60,8 @@ func (r cgroupReader) readReservedCgroups() (found node.ReservedCgroups) {
 // It leaves out a value that may be a secret. If the value is masked already, it is not the cgroup's real name. If it is not,
 // the secret would leak, because ckpt collect stores the path of each faulty cgroup in its archive.
 func (r cgroupReader) reservedCgroupNames() (names []string) {
-	release := r.snap.Kubelet.Release
-	if release == "" { // assume the newest release
-		known := startup.Releases()
-		release = known[len(known)-1]
-	}
-	for _, c := range []config.Config{r.snap.Configured, r.snap.Input.Config} {
-		for _, cgroup := range config.Resolve(c, release, nil).ReservedCgroups() {
+	for _, c := range []config.PerRelease{r.snap.Configured, r.snap.Input.Config} {
+		for _, cgroup := range r.snap.AsInstalled(c).ReservedCgroups() {
 			mayBeSecret := secret.HasMask(secret.Path(cgroup.Name)) // masked before, or by secret.Path
 			if !mayBeSecret && !slices.Contains(names, cgroup.Name) {
 				names = append(names, cgroup.Name)

@@ -64,7 +64,7 @@ func (ch crossChecker) checkRelease() {
 // Windows has.
 func (ch crossChecker) checkWindows() {
 	const policy = config.MemoryPolicyBestEffort
-	if ch.snap.Configured.MemoryManagerPolicy == policy && recordedMemoryPolicy(ch.snap) == policy {
+	if ch.snap.AsInstalled(ch.snap.Configured).MemoryManagerPolicy == policy && recordedMemoryPolicy(ch.snap) == policy {
 		ch.snap.Gaps.Add(gap.Model, "", errWindows)
 	}
 }
@@ -92,15 +92,12 @@ func (ch crossChecker) missingSetting() string {
 	// A damaged file may have had any policy.
 	hadStaticCPU := staticCPUState(ch.snap) != nil || ch.snap.IsBroken(startup.CPUManagerState)
 	hadStaticMemory := recordedMemoryPolicy(ch.snap) == config.MemoryPolicyStatic || ch.snap.IsBroken(startup.MemoryManagerState)
-	cfg := ch.snap.Configured
-	if ch.snap.Kubelet.Release != "" {
-		cfg = cfg.In(ch.snap.Kubelet.Release)
-	}
+	cfg := ch.snap.AsAsked(ch.snap.Configured)
 	// A kubelet does not start with a static policy unless something is reserved, so the reservation must have been set too.
 	reservesNoCPU := cfg.ReservedSystemCPUs == "" && cfg.KubeReserved["cpu"] == "" && cfg.SystemReserved["cpu"] == ""
 	switch {
 	case cfg.Unreadable:
-		if mayLackFlagValue(ch.snap.Source.Line, cfg) {
+		if mayLackFlagValue(ch.snap.Source.Line, cfg.Config) {
 			return "the value of a flag"
 		}
 	case hadStaticCPU && cfg.CPUManagerPolicy == config.CPUPolicyNone && !ch.snap.Source.Sets("cpuManagerPolicy"):

@@ -67,10 +67,7 @@ func (ch crossChecker) checkVendorPolicies() {
 	if isUpstream := version != "" && !launch.IsVendorBuild(version); isUpstream || ch.opts.isReleaseNamed() {
 		return
 	}
-	cfg := ch.snap.Configured
-	if ch.snap.Kubelet.Release != "" {
-		cfg = cfg.In(ch.snap.Kubelet.Release)
-	}
+	cfg := ch.snap.AsAsked(ch.snap.Configured)
 	for _, manager := range []struct {
 		file, policy string
 		upstream     []string

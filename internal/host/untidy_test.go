@@ -170,10 +170,11 @@ func configOutcome(snap *node.Snapshot) string {
 	if g := snap.Gaps.Find(gap.Config); g != nil {
 		return "unknown: " + g.Err.Error()
 	}
-	if snap.Configured.Unreadable {
-		return "refused: " + snap.Configured.Refusals[0].Faults[0].Reason
+	own := snap.AsInstalled(snap.Configured)
+	if own.Unreadable {
+		return "refused: " + own.Refusals[0].Faults[0].Reason
 	}
-	return snap.Configured.CPUManagerPolicy
+	return own.CPUManagerPolicy
 }
 
 func TestUntidyConfiguration(t *testing.T) {

@@ -30,10 +30,10 @@ type Snapshot struct {
 	// Source is the flags and files that Config was loaded from, including changes that the caller asks about, as with
 	// --set. OwnSource and Configured are the source and the configuration without those changes.
 	Source, OwnSource config.Source
-	Configured        config.Config
+	Configured        config.PerRelease
 	// Overridden is the node's own configuration if the caller has replaced it, as with --config. It is nil otherwise, or
 	// if that configuration is unknown. OverriddenSource is what Overridden was loaded from.
-	Overridden       *config.Config
+	Overridden       *config.PerRelease
 	OverriddenSource config.Source
 	// AskedGates are the feature gates in Configured that come from the caller rather than from the node.
 	AskedGates map[string]bool

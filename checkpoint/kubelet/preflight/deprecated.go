@@ -158,8 +158,11 @@ func ParseConfig(doc []byte) (c Config, err error) {
 		return Broken(text, true), errors.New("kubelet configuration: " + text)
 	}
 	c.doc = append([]byte{}, doc...)
-	_, err = config.ParseEdited(doc, func(decoded *config.Config) { copyFields(&c, decoded) })
-	return c, err
+	parsed := config.ParseEdited(doc, func(decoded *config.Config) { copyFields(&c, decoded) })
+	if newest := parsed.In(parsed.LastReadable(Releases())); newest.Unreadable {
+		return c, errors.New("kubelet configuration: " + newest.Refusals[0].Lines[0])
+	}
+	return c, nil
 }
 
 // Broken is a configuration that stops every kubelet with text, or with something like it if own.
@@ -199,11 +202,11 @@ func (q Question) startupInput() (to startup.Input) {
 	fill := func(c *config.Config) { copyFields(c, &q.Config) }
 	switch {
 	case q.Config.broken != nil:
-		to.Config = config.Config{Unreadable: true, Refusals: q.Config.broken}
+		to.Config = config.OfFields(config.Config{Unreadable: true, Refusals: q.Config.broken})
 	case q.Config.doc != nil:
-		to.Config, _ = config.ParseEdited(q.Config.doc, fill) // the start fails with the error
+		to.Config = config.ParseEdited(q.Config.doc, fill)
 	default:
-		fill(&to.Config)
+		to.Config.SetFields(fill)
 	}
 	return to
 }

@@ -204,3 +204,19 @@ func TestShellWord(t *testing.T) {
 		}
 	}
 }
+
+func TestParseConfigNeedsOnlyOneReleaseThatDecodes(t *testing.T) {
+	q := question(t, "8")
+	var err error
+	q.Config, err = ParseConfig([]byte(`{"cpuManagerPolicy": "static", "reservedSystemCPUs": "0", "serverCertificateKeyAlgorithm": 1}`))
+	if err != nil || q.Config.CPUManagerPolicy != "static" {
+		t.Errorf("got %+v and %v, want the settings that 1.37 reads", q.Config, err)
+	}
+	q.Releases, q.Files, q.Lenient = []string{"1.37", "1.38"}, nil, true
+	if answers := start(t, q); !answers[0].Starts || answers[1].Starts {
+		t.Errorf("got %+v, want that only 1.37 starts, which ignores the new field", answers)
+	}
+	if _, err := ParseConfig([]byte(`{"cpuManagerPolicy": 1}`)); err == nil || !strings.HasPrefix(err.Error(), "kubelet configuration: json: ") {
+		t.Errorf("got %v, want the error of decoding", err)
+	}
+}

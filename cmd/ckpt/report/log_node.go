@@ -47,8 +47,9 @@ func (f File) mayComeFromExtraArgs(m *logscan.Finding) bool {
 	}
 	// The two managers spell their policies differently, so one cannot be taken for the other.
 	n, policy := f.LogNode.result.Snapshot, m.Values["policy"]
-	hasConfig := n.Source.Main != nil && !n.Configured.Unreadable
-	return n.LacksExtraArgs() && hasConfig && policy != n.Configured.CPUManagerPolicy && policy != n.Configured.MemoryManagerPolicy
+	own := n.AsInstalled(n.Configured)
+	hasConfig := n.Source.Main != nil && !own.Unreadable
+	return n.LacksExtraArgs() && hasConfig && policy != own.CPUManagerPolicy && policy != own.MemoryManagerPolicy
 }
 
 // nodeOfLog returns the answer for the node that the log f is from. Normally a running kubelet counts as evidence that

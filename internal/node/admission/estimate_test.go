@@ -3,6 +3,7 @@ package admission
 import (
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
@@ -42,7 +43,7 @@ func TestUnrecordedMemoryRequests(t *testing.T) {
 	} {
 		n := withContainers(t, c.container, c.container)
 		before := Room{allocatable: started(t, n.Input).allocatable}
-		n.Config.KubeReserved = map[string]string{"memory": c.reserved}
+		n.Config.SetFields(func(settings *config.Config) { settings.KubeReserved = map[string]string{"memory": c.reserved} })
 		k := started(t, n.Input)
 		if why := k.DoubtAboutUnrecordedMemory(); (why != "") != c.doubtedAsItIs {
 			t.Errorf("%s: got the doubt %q, want one: %t", c.name, why, c.doubtedAsItIs)

@@ -29,7 +29,7 @@ func newTestNode(t *testing.T, release string) testNode {
 		Releases: []string{release}, Previous: release, Running: &startup.Running{Alive: true}, Files: startup.Files{},
 		Specs:   inventory.Specs{ByUID: map[string]*inventory.Spec{}},
 		Machine: hardware{NUMA: 1, Cores: 8, Threads: 1, MemoryKiB: []uint64{16 << 20}, Huge2M: []uint64{0}}.machine(),
-		Config:  config.Config{CPUManagerPolicy: "static", ReservedSystemCPUs: "0"},
+		Config:  config.OfFields(config.Config{CPUManagerPolicy: "static", ReservedSystemCPUs: "0"}),
 	}}
 }
 
@@ -93,7 +93,7 @@ func (n testNode) expect(want ...string) {
 		got = append(got, "replaced "+uid)
 	}
 	if !slices.Equal(got, want) {
-		n.Errorf("%s to %s %s: got %q, want %q", n.Previous, n.Releases[0], n.Config.Version, got, want)
+		n.Errorf("%s to %s %s: got %q, want %q", n.Previous, n.Releases[0], n.Settings().Version, got, want)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestEmptyStatus(t *testing.T) {
 		n.Running.Pods = []running.Pod{{UID: "db", Containers: []running.Container{{Name: "main", Runs: true}}}}
 		n.assignCPUs("db", "0,4-7", map[string]string{"main": "1-2", "waits": "3"})
 		n.expect()
-		n.Config.TopologyManagerPolicy, n.Config.TopologyManagerScope = "single-numa-node", "pod"
+		n.Config.SetFields(func(c *config.Config) { c.TopologyManagerPolicy, c.TopologyManagerScope = "single-numa-node", "pod" })
 		n.expect(ifZero("will db TopologyAffinityError")...)
 
 		// Nothing runs yet, and the file has no entry.
@@ -117,15 +117,19 @@ func TestEmptyStatus(t *testing.T) {
 		n.Running.Pods = []running.Pod{{UID: "db"}}
 		n.addSpec("db", "containers: ["+limited("waits", 1)+"]")
 		n.expect(ifZero("will db unpinned")...)
-		n.Config.MemoryManagerPolicy, n.Config.SystemReserved = "Static", map[string]string{"memory": "924Mi"}
-		n.Config.ReservedMemory = []config.MemoryReservation{{Limits: map[string]string{"memory": "1Gi"}}}
+		n.Config.SetFields(func(c *config.Config) {
+			c.MemoryManagerPolicy, c.SystemReserved = "Static", map[string]string{"memory": "924Mi"}
+		})
+		n.Config.SetFields(func(c *config.Config) {
+			c.ReservedMemory = []config.MemoryReservation{{Limits: map[string]string{"memory": "1Gi"}}}
+		})
 		n.expect(ifZero("will db UnexpectedAdmissionError")...)
 	}
 }
 
 func TestEmptyStatusAfterUpgrade(t *testing.T) {
 	n := newTestNode(t, "1.33")
-	n.Config.TopologyManagerPolicy, n.Config.TopologyManagerScope = "single-numa-node", "pod"
+	n.Config.SetFields(func(c *config.Config) { c.TopologyManagerPolicy, c.TopologyManagerScope = "single-numa-node", "pod" })
 	n.Running.Pods = []running.Pod{{UID: "db", Containers: []running.Container{{Name: "main", Runs: true}, {Name: "init"}}}}
 	n.assignCPUs("db", "0,3-7", map[string]string{"init": "1-2", "main": "1-2"})
 	n.expect()
@@ -166,7 +170,7 @@ func TestDeviceEntryOfUnlistedContainer(t *testing.T) {
 func TestRestartedContainerByPatch(t *testing.T) {
 	for version, affected := range map[string]bool{"1.33.13": true, "1.34": true, "1.34.6": true, "1.34.7": false, "1.35.3": true, "1.35.4": false, "1.36": false} {
 		n := newTestNode(t, version[:4])
-		n.Config.Version = version
+		n.Config.SetFields(func(c *config.Config) { c.Version = version })
 		n.assignDevice("gpu", "app")
 		n.Running.Shared = []running.Pod{{UID: "gpu", Containers: []running.Container{{Name: "app", Runs: true, Starts: 2}}}}
 		if affected {
@@ -191,7 +195,7 @@ func TestTotals(t *testing.T) {
 	cpus := []int{3, 3, 1}
 	n := weighted(t, cpus...)
 	n.expect()
-	n.Config.ReservedSystemCPUs = "0-2"
+	n.Config.SetFields(func(c *config.Config) { c.ReservedSystemCPUs = "0-2" })
 	n.expect("may a OutOfcpu", "may b OutOfcpu", "may c OutOfcpu")
 	// With creation times, b is the one too many, and c fits in its place.
 	for i, pod := range n.Running.Shared {
@@ -231,16 +235,16 @@ func TestPodLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := weighted(t, 0, 0)
-	n.Config.MaxPods = 2
+	n.Config.SetFields(func(c *config.Config) { c.MaxPods = 2 })
 	n.expect()
 	if fit := started(t, n.Input).Fit(NewPod(spec)); fit.Verdict != Rejected || fit.Rejection.Reason != "OutOfpods" {
 		t.Errorf("a third pod: got %+v, want OutOfpods", fit)
 	}
-	n.Config.MaxPods = 1
+	n.Config.SetFields(func(c *config.Config) { c.MaxPods = 1 })
 	n.expect("may a OutOfpods", "may b OutOfpods")
 
 	n = weighted(t, make([]int, 9)...)
-	n.Config.PodsPerCore = 1
+	n.Config.SetFields(func(c *config.Config) { c.PodsPerCore = 1 })
 	if got := len(started(t, n.Input).Restart().Losses); got != 9 {
 		t.Errorf("9 pods with one for each of 8 CPUs: %d are at risk, want 9", got)
 	}
@@ -259,7 +263,7 @@ func TestShrinkingRoom(t *testing.T) {
 	} {
 		n := weighted(t, 1)
 		before := Room{allocatable: started(t, n.Input).allocatable}
-		c.change(&n.Config)
+		n.Config.SetFields(c.change)
 		if got := started(t, n.Input).UnknownAfterShrinking(before); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("less of %s: got %q, want %q", c.name, got, c.want)
 		}
@@ -275,11 +279,11 @@ func TestBestEffortPodMayHaveOverhead(t *testing.T) {
 	n := weighted(t, 6, 0)
 	n.Running.Shared[1].MaxMilliCPU = 2
 	before := Room{allocatable: started(t, n.Input).allocatable}
-	n.Config.ReservedSystemCPUs = "0-1"
+	n.Config.SetFields(func(c *config.Config) { c.ReservedSystemCPUs = "0-1" })
 	if got := started(t, n.Input).UnknownAfterShrinking(before); got == "" {
 		t.Error("no CPU is left for overhead: got a certain answer, want an unknown one")
 	}
-	n.Config.ReservedSystemCPUs = "0-2"
+	n.Config.SetFields(func(c *config.Config) { c.ReservedSystemCPUs = "0-2" })
 	n.expect("may a OutOfcpu", "may b OutOfcpu")
 }
 

@@ -33,7 +33,7 @@ func TestOverheadCountsOnceAtOwnTurn(t *testing.T) {
 		{"1.38", "1750m", "", nil},
 	} {
 		n := newTestNode(t, c.release)
-		n.Config = config.Config{}
+		n.Config = config.PerRelease{}
 		specs := slices.Repeat([]string{sandboxedSpec}, 5)
 		if c.youngest != "" {
 			specs = append(specs, c.youngest)
@@ -44,7 +44,7 @@ func TestOverheadCountsOnceAtOwnTurn(t *testing.T) {
 			n.addSpec(uid, spec).Created = time.Unix(int64(i+1), 0)
 		}
 		before := Room{allocatable: started(t, n.Input).allocatable}
-		n.Config.KubeReserved = map[string]string{"cpu": c.reserved}
+		n.Config.SetFields(func(settings *config.Config) { settings.KubeReserved = map[string]string{"cpu": c.reserved} })
 		n.expect(c.want...)
 		if doubt := started(t, n.Input).UnknownAfterShrinking(before); doubt != "" {
 			t.Errorf("%s with %s reserved: got %q, want a certain answer", c.release, c.reserved, doubt)

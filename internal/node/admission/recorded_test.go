@@ -95,7 +95,7 @@ func readRecordings(t testing.TB, offers bool) (some []*recording) {
 }
 
 func (r *recording) question() *startup.Input {
-	q := &startup.Input{Releases: []string{r.Release}, Machine: r.Machine.machine(), Config: r.Config,
+	q := &startup.Input{Releases: []string{r.Release}, Machine: r.Machine.machine(), Config: config.OfFields(r.Config),
 		Files: startup.Files{}, Running: &startup.Running{Alive: true}}
 	for name, text := range r.Files {
 		q.Files[path.Base(name)] = []byte(text)

@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -71,7 +72,8 @@ func TestRollbackGrantsPendingResize(t *testing.T) {
 	for release, grants := range map[string]bool{"1.33": false, "1.32": true} {
 		n, admitted := nodeWithDB(t, "1.33")
 		n.write(startup.AllocatedPods, admitted)
-		n.Releases, n.Config.TopologyManagerPolicy = []string{release}, "single-numa-node"
+		n.Releases = []string{release}
+		n.Config.SetFields(func(c *config.Config) { c.TopologyManagerPolicy = "single-numa-node" })
 		if got := started(t, n.Input).MayGrantPendingResize(); got != grants {
 			t.Errorf("%s may grant a resize: %t, want %t", release, got, grants)
 		}
@@ -86,7 +88,7 @@ func TestRollbackGrantsPendingResize(t *testing.T) {
 
 func TestManagersReadStatusWithoutAllocation(t *testing.T) {
 	n, admitted := nodeWithDB(t, "1.34")
-	n.Config.TopologyManagerPolicy = "single-numa-node"
+	n.Config.SetFields(func(c *config.Config) { c.TopologyManagerPolicy = "single-numa-node" })
 	c := &n.addSpec("db", "containers: ["+limited("main", 3)+"]").Containers[0]
 	c.Allocated = admitted.Pods["db"].ContainerResources["main"].Requests
 	n.expect()

@@ -27,12 +27,12 @@ func busyNode(t testing.TB, numa int, policy string, initMiB []uint64) *startup.
 	q := &startup.Input{
 		Releases: []string{release}, Running: &startup.Running{Alive: true}, Files: startup.Files{},
 		Machine: hardware{NUMA: numa, Cores: 32, Threads: 2, MemoryKiB: slices.Repeat([]uint64{64 << 20}, numa), Huge2M: make([]uint64, numa)}.machine(),
-		Config: config.Config{
+		Config: config.OfFields(config.Config{
 			CPUManagerPolicy: "static", ReservedSystemCPUs: "0", MemoryManagerPolicy: "Static", SystemReserved: map[string]string{"memory": "924Mi"},
 			ReservedMemory:        []config.MemoryReservation{{Limits: map[string]string{"memory": "1Gi"}}},
 			MaxPods:               5000,
 			TopologyManagerPolicy: policy, TopologyManagerPolicyOptions: map[string]string{"max-allowable-numa-nodes": "64"},
-		},
+		}),
 	}
 	shared := cpuset.New(q.Machine.Online()...)
 	cpus := &kubelet.CPUState{PolicyName: "static", Entries: map[string]map[string]string{}}
@@ -190,10 +190,10 @@ func TestFirstMemoryAssignmentNeedsHugePagesOnRecord(t *testing.T) {
 			q := &startup.Input{
 				Releases: []string{"1.31"}, Running: &startup.Running{Alive: true},
 				Machine: hardware{NUMA: 1, Cores: 4, Threads: 1, MemoryKiB: []uint64{8 << 20}, Huge2M: []uint64{c.machinePages}}.machine(),
-				Config: config.Config{
+				Config: config.OfFields(config.Config{
 					MemoryManagerPolicy: "Static", SystemReserved: map[string]string{"memory": "924Mi"},
 					ReservedMemory: []config.MemoryReservation{{Limits: map[string]string{"memory": "1Gi"}}},
-				},
+				}),
 			}
 			limits := map[string]uint64{"memory": 64 << 20}
 			maps.Copy(limits, c.container)
@@ -228,7 +228,7 @@ func TestRejectionOfRewrittenStaticPodIsUncertain(t *testing.T) {
 		q := &startup.Input{
 			Releases: []string{release}, Files: startup.Files{startup.CPUManagerState: state},
 			Machine: hardware{NUMA: 1, Cores: 4, Threads: 1, MemoryKiB: []uint64{8 << 20}, Huge2M: []uint64{0}}.machine(),
-			Config:  config.Config{CPUManagerPolicy: "static", ReservedSystemCPUs: "0"},
+			Config:  config.OfFields(config.Config{CPUManagerPolicy: "static", ReservedSystemCPUs: "0"}),
 			Running: &startup.Running{Alive: true, Pods: []running.Pod{{UID: uid, Containers: []running.Container{{Name: "app", Runs: true}}}}},
 			Specs:   inventory.Specs{ByUID: map[string]*inventory.Spec{uid: spec}},
 		}

@@ -155,7 +155,7 @@ func (cmd commands) keptReleaseFlag(installed string) string {
 // in its next reconciliation. A check before that would have a bad answer, and a restart could fail.
 func (cmd commands) timeToForgetPods() time.Duration {
 	const timeToReconcile = 5 * time.Second
-	own := cmp.Or(cmd.Node.Overridden, &cmd.Node.Configured)
+	own := cmd.Node.AsInstalled(*cmp.Or(cmd.Node.Overridden, &cmd.Node.Configured))
 	period, _ := time.ParseDuration(own.CPUManagerReconcilePeriod) // 0 if it is not set
 	return max(period, holdings.DefaultReconcilePeriod) + timeToReconcile
 }

@@ -38,7 +38,7 @@ func (cmd commands) withOtherSettings(actions []Action) []Action {
 // differsFromNodeAfter reports whether the settings that the user's flags describe differ from the node's own, once the steps are
 // taken. A --set is ignored unless one of the steps applies it.
 func (cmd commands) differsFromNodeAfter(steps []Action) bool {
-	edited := func(source config.Source) config.Config {
+	edited := func(source config.Source) config.PerRelease {
 		for _, a := range steps {
 			switch {
 			case a.Instead:

@@ -114,7 +114,7 @@ func (ch deletedFileCheck) mayAssignIn(file string) bool {
 // describe says what pods lose with a state file that the node deletes before the kubelet starts. If the
 // deletion has a condition, the cause says why that is met.
 func (ch deletedFileCheck) describe(p problem.Problem) Problem {
-	d := Problem{headline: lossClause(ch.Node, p.File, p.Pods), aboutPods: true, cause: p.Finding.Message}
+	d := Problem{headline: ch.lossClause(p.File, p.Pods), aboutPods: true, cause: p.Finding.Message}
 	if why := talosDeletionReason(ch.Node, ch.filesBeforeDeletion(), deletionOf(ch.Node, p.File)); why != "" {
 		d.cause += ", because " + string(why)
 	}

@@ -22,7 +22,7 @@ var harmToWaitingPods = map[string]string{
 
 func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 	if p.Cause == problem.Accepted {
-		return Problem{headline: lossClause(ch.Node, p.File, p.Pods), aboutPods: true,
+		return Problem{headline: ch.lossClause(p.File, p.Pods), aboutPods: true,
 			cause: "this risk is accepted as part of a repair with ckpt fix --allow-loss"}
 	}
 	harm, assignments := harmOfMissingEntries(p.File)

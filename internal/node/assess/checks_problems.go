@@ -184,7 +184,7 @@ func (ch checker) describeLoss(p problem.Problem) string {
 	described := ch.describe(p)
 	text := described.lossOnceStarted()
 	if p.File != "" && ch.Node.IsBroken(p.File) { // the problem's own words are only about the file
-		text += "; " + lossClause(ch.Node, p.File, p.Pods)
+		text += "; " + ch.lossClause(p.File, p.Pods)
 	}
 	if len(p.Pods) > maxNamedPods || described.omitsPods {
 		text += "; this affects " + namedPods(ch.Node, p.Pods)

@@ -22,7 +22,7 @@ func testNode(c config.Config, cpus int) *node.Snapshot {
 	for cpu := range cpus {
 		numa.Cores = append(numa.Cores, machine.Core{ID: cpu, Threads: []int{cpu}})
 	}
-	source := config.SourceOf(c)
+	source := config.SourceOf(config.OfFields(c))
 	n := &node.Snapshot{Source: source, OwnSource: source, Configured: source.Config(), Kubelet: node.Kubelet{Release: testRelease}}
 	n.Input = startup.Input{Config: n.Configured, Files: startup.Files{}, Cache: new(startup.Cache),
 		Machine: machine.Machine{Nodes: []machine.Node{numa}, Sockets: 1, CPUs: cpus, MemoryCapacity: numa.Memory}}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -125,21 +124,6 @@ var holderKinds = map[kubelet.Kind]string{
 	kubelet.Device:    "running pods",
 	kubelet.DRA:       "pods with resource claims",
 	kubelet.Allocated: "pods",
-}
-
-// lossClause says what pods lose if their entries in file are gone, such as
-// "prod/db may lose guaranteed memory to other pods". If pods is empty, the subject is a general one, such as
-// "pods with guaranteed memory".
-func lossClause(n *node.Snapshot, file string, pods []startup.Holder) string {
-	return cmp.Or(podsPhrase(n, pods), holderKinds[kubelet.KindOfName(file)]) + " " + lossIn(n, file)
-}
-
-// lossIn is like [problem.Loss], for the node's policy. The policy none assigns no CPUs, so it can neither move nor stop a pod.
-func lossIn(n *node.Snapshot, file string) string {
-	if file == startup.CPUManagerState && n.FilesOnlyGap() == nil && n.Config.CPUManagerPolicy == config.CPUPolicyNone {
-		return "will no longer have exclusive CPUs"
-	}
-	return problem.Loss(file)
 }
 
 // KindName returns the name of a kind of state file for sentences, such as "CPU manager state". It is "" for a kind

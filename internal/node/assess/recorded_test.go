@@ -51,7 +51,7 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if q.Machine, err = machine.Parse(r.Machine); err != nil {
 			t.Fatal(err)
 		}
-		q.Config, _ = config.Parse(r.Config)
+		q.Config = config.Parse(r.Config)
 		if text, ok := r.Content["*"]; ok {
 			q.Files[r.Kind+"_manager_state"] = []byte(text)
 		}

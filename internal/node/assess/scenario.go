@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -230,16 +229,7 @@ func releasesToSimulate(snap *node.Snapshot) []string {
 	if len(snap.Releases) > 0 || installed == "" {
 		return snap.Releases
 	}
-	known := startup.Releases()
-	if slices.Contains(known, installed) {
-		return []string{installed}
-	}
-	oldest, newest := known[0], known[len(known)-1]
-	// The installed release is outside the known range. Unless it is before the oldest, it must be after the newest.
-	if isAfterOldest := (kubelet.Span{From: oldest}).Has(installed); isAfterOldest {
-		return []string{newest}
-	}
-	return []string{oldest}
+	return []string{startup.NearestRelease(installed)}
 }
 
 // isOtherRelease reports whether the user asks about an upgrade or a rollback to release. A running kubelet whose

@@ -4,6 +4,7 @@ import (
 	"reflect"
 
 	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -99,7 +100,7 @@ func (s *Scenario) previousStart() (startup.Input, *startup.Result) {
 // startWithObservedConfig simulates a start with the configuration that the node's cgroups suggest. It returns the
 // changed input and the result, which is nil if the start cannot be simulated. in must name one release.
 func startWithObservedConfig(in startup.Input) (startup.Input, *startup.Result) {
-	in.Config = admission.ObservedConfig(&in)
+	in.Config = config.OfFields(admission.ObservedConfig(&in))
 	starts, err := startup.Start(in)
 	if err != nil {
 		return in, nil

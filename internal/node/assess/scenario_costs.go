@@ -1,11 +1,14 @@
 package assess
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -56,11 +59,11 @@ func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
 	case s.evicted && s.Node.Running.Idle():
 		return nil
 	case c.Unread || len(c.Loses) == 0:
-		return []string{lossClause(s.Node, c.File, nil)}
+		return []string{s.lossClause(c.File, nil)}
 	}
 	byCost := map[string][]startup.Holder{}
 	for _, h := range s.withoutEvicted(c.Loses) {
-		cost := lossIn(s.Node, c.File)
+		cost := s.lossIn(c.File)
 		if slices.Contains(c.Waiting, h.Pod) {
 			cost = problem.WaitingLoss
 		}
@@ -73,4 +76,19 @@ func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
 		costs = append(costs, namedPods(s.Node, pods)+" "+cost)
 	}
 	return costs
+}
+
+// lossClause says what pods lose if their entries in file are gone, such as
+// "prod/db may lose guaranteed memory to other pods". If pods is empty, the subject is a general one, such as
+// "pods with guaranteed memory".
+func (s *Scenario) lossClause(file string, pods []startup.Holder) string {
+	return cmp.Or(podsPhrase(s.Node, pods), holderKinds[kubelet.KindOfName(file)]) + " " + s.lossIn(file)
+}
+
+// lossIn is like [problem.Loss], for the node's policy. The policy none assigns no CPUs, so it can neither move nor stop a pod.
+func (s *Scenario) lossIn(file string) string {
+	if file == startup.CPUManagerState && s.Node.FilesOnlyGap() == nil && s.policyOf(file) == config.CPUPolicyNone {
+		return "will no longer have exclusive CPUs"
+	}
+	return problem.Loss(file)
 }

@@ -32,10 +32,10 @@ func withDerivedSettingsGap(snap *node.Snapshot, o Options) *node.Snapshot {
 // nil. Talos fills in its defaults only while no key is set, and the generated file does not show whether the present
 // values are those defaults or the operator's.
 func talosDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
-	before, after := snap.Configured.SystemReserved, snap.Config.SystemReserved
+	before, after := snap.AsInstalled(snap.Configured), snap.Settings()
 	setsWholeMap := slices.ContainsFunc(o.Settings, func(s string) bool { return strings.HasPrefix(s, "systemReserved=") })
 	setsKey := slices.ContainsFunc(o.Settings, func(s string) bool { return strings.HasPrefix(s, "systemReserved.") })
-	emptied := len(before) > 0 && len(after) == 0
+	emptied := len(before.SystemReserved) > 0 && len(after.SystemReserved) == 0 && !after.Unreadable
 	setsOnlyPart := setsKey && !setsWholeMap
 	if !setsOnlyPart && !emptied {
 		return nil
@@ -48,9 +48,10 @@ func talosDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 // the resulting configuration is unknown. That is so if the changes add or remove reservedSystemCPUs, or change maxPods
 // without also setting kubeReserved.memory. Otherwise it returns nil.
 func bottlerocketDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
-	before, after := snap.Configured, snap.Config
+	before, after := snap.AsInstalled(snap.Configured), snap.Settings()
 	hadReservedCPUs, hasReservedCPUs := before.ReservedSystemCPUs != "", after.ReservedSystemCPUs != ""
 	switch {
+	case before.Unreadable || after.Unreadable: // there are no values to compare
 	case hadReservedCPUs != hasReservedCPUs:
 		return &gap.Gap{Part: gap.Model, Err: errors.New("on Bottlerocket, adding or removing reserved-cpus also changes the reserved cgroups"),
 			Next: "drain the node, make the change, and run ckpt verify without --set; uncordon the node when the answer is good"}

@@ -191,7 +191,7 @@ func TestCostsOfAChange(t *testing.T) {
 		"an eviction": {gone, config.CPUPolicyStatic, true, "a may"},
 	} {
 		s := scenarioOfPods(&inventory.Pod{UID: "a", Presence: inventory.Exists})
-		s.Node.Config.CPUManagerPolicy, s.evicted = c.policy, c.evicted
+		s.Node.Config, s.evicted = config.OfFields(config.Config{CPUManagerPolicy: c.policy}), c.evicted
 		if got := s.costsOf(&c.change); len(got) != 1 || !strings.Contains(got[0], c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

@@ -67,7 +67,7 @@ func talosDeletionReason(snap *node.Snapshot, files *startup.Input, d node.Delet
 	if _, exists := files.Files[d.Name]; !exists || !d.IsByTalos() || snap.FilesOnlyGap() != nil {
 		return ""
 	}
-	c := snap.Source.MainOnly().Config()
+	c := snap.AsAsked(snap.Source.MainOnly().Config()).Config
 	if c.Unreadable {
 		return ""
 	}

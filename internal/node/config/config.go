@@ -5,8 +5,7 @@ import (
 	"slices"
 )
 
-// Config is the part of a kubelet's configuration that ckpt simulates. The zero Config is that of a configuration file
-// without any field.
+// Config is the part of a kubelet's configuration that ckpt simulates, as one release loads it. See [PerRelease.In].
 type Config struct {
 	CPUManagerPolicy             string              `json:"cpuManagerPolicy"`
 	CPUManagerPolicyOptions      map[string]string   `json:"cpuManagerPolicyOptions"`
@@ -57,8 +56,6 @@ type Config struct {
 	// fields has every field that files and flags set, as decoded from JSON. labels is the value of --node-labels.
 	fields map[string]any
 	labels string
-	// loadFor returns the configuration for one release. If it is nil, all releases use these fields.
-	loadFor func(release string) Config
 }
 
 // MemoryReservation keeps memory of one NUMA node for the system.
@@ -97,18 +94,6 @@ type Fault struct {
 	Better string
 	// Arg is the word of the command line that is refused, unless that is an unknown long flag.
 	Arg string
-}
-
-// In returns the configuration as the kubelet of a release loads it. Defaults, known fields and refusals differ between
-// releases.
-func (c Config) In(release string) Config {
-	if c.loadFor != nil {
-		return c.loadFor(release)
-	}
-	// The configuration was built in code, and has no files or flags to load again.
-	l := loader{release: release, config: c}
-	l.completeFields()
-	return l.config
 }
 
 // PodLimit returns maxPods, or its default if it is not set. A kubelet treats maxPods: 0 in a file as not set, so the

@@ -19,7 +19,7 @@ type Edit struct {
 
 // SourceOf returns a source that has no files and no flags, and yields the fields of c. It lets callers change a
 // configuration whose origin is not known.
-func SourceOf(c Config) Source { return Source{fields: &c} }
+func SourceOf(c PerRelease) Source { return Source{fields: &c} }
 
 // Edited returns a copy of the source in which each edit is made at its place, which is a file or a flag. The other
 // files and flags still apply as usual: if an edit removes a flag, the value in the file takes effect. An edit without

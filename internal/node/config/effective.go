@@ -34,7 +34,7 @@ type Effective struct {
 
 // Resolve returns what the kubelet of a release runs with, given its configuration. overrides are feature gates that
 // win over those of the configuration, and may be nil.
-func Resolve(c Config, release string, overrides map[string]bool) Effective {
+func Resolve(c PerRelease, release string, overrides map[string]bool) Effective {
 	e := Effective{Config: c.In(release), Release: release}
 	e.gates = e.FeatureGates
 	if len(overrides) > 0 {
@@ -42,6 +42,9 @@ func Resolve(c Config, release string, overrides map[string]bool) Effective {
 	}
 	return e
 }
+
+// Gates returns the feature gates that are set, without the defaults. The caller must not change the map.
+func (e Effective) Gates() map[string]bool { return e.gates }
 
 // GateOn reports whether a feature gate is on.
 func (e Effective) GateOn(gate string) bool { return e.GateOnIn(e.Release, gate) }

@@ -7,7 +7,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/spf13/pflag"
 	kjson "sigs.k8s.io/json"
@@ -34,7 +33,7 @@ type Source struct {
 	Installed string
 
 	// fields stands in for the files and flags; see [SourceOf].
-	fields *Config
+	fields *PerRelease
 	// changes override the files and flags; see [Source.Change].
 	changes []change
 }
@@ -47,24 +46,23 @@ type File struct {
 	Err string
 }
 
-// Config loads the configuration from the flags, the file and the drop-ins, as the newest known kubelet does. Call
-// [Config.In] on the result for another release. Errors are in its Refusals. The files of s must not change afterwards.
-func (s Source) Config() Config {
-	return loadedConfigs.Get(s, func(s Source) Config {
+// Config returns the configuration that kubelets load from the flags, the file and the drop-ins. The files of s must not change
+// afterwards.
+func (s Source) Config() PerRelease {
+	return loadedConfigs.Get(s, func(s Source) PerRelease {
 		return loadPerRelease(func(l *loader) error { return l.load(s) })
 	})
 }
 
-var loadedConfigs recent.Results[Source, Config]
+var loadedConfigs recent.Results[Source, PerRelease]
 
-// Parse reads a KubeletConfiguration in JSON for a kubelet without flags or drop-ins. It fails if the newest known
-// release cannot decode the document.
-func Parse(doc []byte) (Config, error) { return ParseEdited(doc, func(*Config) {}) }
+// Parse reads a KubeletConfiguration in JSON for a kubelet without flags or drop-ins. A release that cannot decode the document
+// gets an Unreadable configuration. The error of decoding is then its only refusal, and has a single line.
+func Parse(doc []byte) PerRelease { return ParseEdited(doc, func(*Config) {}) }
 
-// ParseEdited reads a KubeletConfiguration in JSON for a kubelet without flags or drop-ins. For each release, it calls edit on the
-// decoded configuration before the defaults are filled in. It fails if the newest known release cannot decode the document.
-func ParseEdited(doc []byte, edit func(*Config)) (Config, error) {
-	c := loadPerRelease(func(l *loader) error {
+// ParseEdited is like [Parse]. For each release, it calls edit on the decoded configuration before the defaults are filled in.
+func ParseEdited(doc []byte, edit func(*Config)) PerRelease {
+	return loadPerRelease(func(l *loader) error {
 		if err := l.decode(doc); err != nil {
 			return err
 		}
@@ -73,35 +71,6 @@ func ParseEdited(doc []byte, edit func(*Config)) (Config, error) {
 		l.completeFields()
 		return nil
 	})
-	// Unreadable means that decoding has failed. Its error is then the only refusal, and has a single line.
-	if c.Unreadable {
-		return c, fmt.Errorf("kubelet configuration: %s", c.Refusals[0].Lines[0])
-	}
-	return c, nil
-}
-
-// loadPerRelease returns the configuration that load builds for the newest release. [Config.In] on the result runs load
-// for any other release, once, and caches that. An error of load becomes a refusal.
-func loadPerRelease(load func(*loader) error) Config {
-	var mu sync.Mutex
-	byRelease := map[string]Config{}
-	loadFor := func(release string) Config {
-		mu.Lock()
-		defer mu.Unlock()
-		if _, cached := byRelease[release]; !cached {
-			l := loader{release: release}
-			if err := load(&l); err != nil {
-				l.config.Refusals = append(l.config.Refusals, refusalOf(err))
-				l.config.Unreadable = true
-			}
-			l.config.Version = l.version
-			byRelease[release] = l.config
-		}
-		return byRelease[release]
-	}
-	c := loadFor(NewestRelease())
-	c.loadFor = loadFor
-	return c
 }
 
 // refusalOf converts an error in loading a configuration to the kubelet's refusal to start. The types that err wraps say which

@@ -66,7 +66,7 @@ func TestChange(t *testing.T) {
 			t.Errorf("Change(%s): got %v, want no error", setting, err)
 		}
 	}
-	got, want := s.Config(), before.Config()
+	got, want := s.Config().In("1.37"), before.Config().In("1.37")
 	want.CPUManagerPolicy, want.ReservedSystemCPUs, want.MemoryManagerPolicy = "static", "0", "Static"
 	want.SystemReserved, want.KubeReserved = map[string]string{"cpu": "2", "memory": "1Gi"}, nil
 	want.EvictionHard = map[string]string{"memory.available": "1Gi"} // as in a file, it replaces all defaults
@@ -104,7 +104,7 @@ func TestBounds(t *testing.T) {
 		bomb:                               "yaml: document contains excessive aliasing",
 		"a: " + strings.Repeat("x", 99999): "Object 'Kind' is missing in 'a: " + strings.Repeat("x", 16<<10-3) + "…'",
 	} {
-		c := Source{Main: &File{"c", []byte(text), ""}}.Config()
+		c := Source{Main: &File{"c", []byte(text), ""}}.Config().In(NewestRelease())
 		if r := c.Refusals; !c.Unreadable || len(r) != 1 || !strings.HasSuffix(r[0].Lines[0], want) || r[0].Own == strings.HasPrefix(want, "yaml") {
 			t.Errorf("%.20q: got %+v, want one refusal that ends in %q", text, r, want)
 		}

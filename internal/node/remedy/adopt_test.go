@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -19,7 +20,7 @@ func TestAdopt(t *testing.T) {
 		return func(t *testing.T, q *startup.Input) {
 			setMachine(t, q, `{"numa":[{"id":0,"memory":68719476736,"cores":[
 				{"id":0,"threads":[0,4]},{"id":1,"threads":[1,5]},{"id":2,"threads":[2,6]},{"id":3,"threads":[3,7]}]}]}`)
-			q.Files, q.Config = startup.Files{}, startup.Config{CPUManagerPolicy: "static", ReservedSystemCPUs: "0"}
+			q.Files, q.Config = startup.Files{}, config.OfFields(config.Config{CPUManagerPolicy: "static", ReservedSystemCPUs: "0"})
 			cpuFile(t, q, shared, cpusByPod)
 		}
 	}
@@ -39,7 +40,9 @@ func TestAdopt(t *testing.T) {
 		{name: "policy turned on", file: cpu, change: remedy.AdoptPolicy,
 			happen: func(t *testing.T, q *startup.Input) { encode(t, q, cpu, &kubelet.CPUState{PolicyName: "none"}) }},
 		{name: "policy turned off", file: cpu, refusal: "no change that keeps all assignments",
-			happen: func(_ *testing.T, q *startup.Input) { q.Config.CPUManagerPolicy = "none" }},
+			happen: func(_ *testing.T, q *startup.Input) {
+				q.Config.SetFields(func(c *config.Config) { c.CPUManagerPolicy = "none" })
+			}},
 		{name: "a pod's CPU is offline", file: cpu, refusal: "offline CPUs",
 			happen: becomes(`{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736],"offline":[12]}`)},
 		{name: "threads of shared cores", file: cpu, happen: smtTurnedOn("0-3", nil), change: remedy.AdoptCPUs},

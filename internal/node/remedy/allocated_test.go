@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -23,7 +24,7 @@ func parseRequirements(t *testing.T, text string) (r kubelet.Requirements) {
 // resizedNode has lost allocated_pods_state. Its one pod has a device, and was resized to 2 CPUs.
 func resizedNode(t *testing.T, release string) startup.Input {
 	q := healthy(t)
-	q.Releases, q.Files, q.Config = []string{release}, startup.Files{}, startup.Config{}
+	q.Releases, q.Files, q.Config = []string{release}, startup.Files{}, config.PerRelease{}
 	q.Running = &startup.Running{Alive: true, Shared: []running.Pod{{UID: app, Containers: []running.Container{container("app", 2, "0-15", "0-15")}}}}
 	given := parseRequirements(t, `{"limits":{"cpu":"0","memory":"0"},"requests":{"cpu":"2","memory":"0"}}`)
 	encode(t, &q, startup.ActuatedPods, &kubelet.AllocatedState{Pods: map[string]kubelet.PodResources{app: {ContainerResources: requests{"app": given}}}})

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -32,7 +33,7 @@ func onNUMA1(c running.Container) running.Container {
 func waitingNode(t *testing.T, release string, b running.Pod, admitted requests) startup.Input {
 	q := healthy(t)
 	q.Releases, q.Files = []string{release}, startup.Files{cpu: {}, memory: {}}
-	q.Config.TopologyManagerPolicy = "single-numa-node"
+	q.Config.SetFields(func(c *config.Config) { c.TopologyManagerPolicy = "single-numa-node" })
 	b.UID = "b"
 	q.Running = &startup.Running{Alive: true, Pods: []running.Pod{{UID: "a", Containers: []running.Container{container("app", 4, "2-5", "2-5")}}, b}}
 	if admitted != nil {
@@ -74,8 +75,10 @@ func TestAssignWaiting(t *testing.T) {
 		{name: "perhaps a sidecar", release: "1.37", b: inInit, admitted: requests{"init": guaranteed(2, 1), "app": guaranteed(2, 1)},
 			want: "init 8-9 " + on(1, 1) + "; app 6-7 " + on(0, 1)},
 		{name: "pod scope", release: "1.37", admitted: requests{"app": guaranteed(2, 1), "log": guaranteed(1, 1)},
-			change: func(_ *testing.T, q *startup.Input) { q.Config.TopologyManagerScope = "pod" },
-			want:   "app 8-9 " + on(1, 1) + "; log 10 " + on(1, 1)},
+			change: func(_ *testing.T, q *startup.Input) {
+				q.Config.SetFields(func(c *config.Config) { c.TopologyManagerScope = "pod" })
+			},
+			want: "app 8-9 " + on(1, 1) + "; log 10 " + on(1, 1)},
 		{name: "near the memory of an intact file", release: "1.34", admitted: requests{"app": guaranteed(2, 1)},
 			change: func(t *testing.T, q *startup.Input) {
 				entry := func(node int) map[string][]kubelet.Block {

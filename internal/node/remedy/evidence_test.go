@@ -8,6 +8,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -67,7 +68,9 @@ func TestRebuildEvidence(t *testing.T) {
 			q := healthy(t)
 			q.Files = startup.Files{tt.file: {}}
 			if tt.strict {
-				q.Config.CPUManagerPolicyOptions = map[string]string{"strict-cpu-reservation": "true"}
+				q.Config.SetFields(func(c *config.Config) {
+					c.CPUManagerPolicyOptions = map[string]string{"strict-cpu-reservation": "true"}
+				})
 			}
 			q.Running = &startup.Running{Alive: true, Pods: []running.Pod{
 				{UID: "a", Containers: containers{container("app", 2, "2-3", "2-3")}}, {UID: "b", Containers: tt.b}}}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
@@ -182,7 +183,9 @@ func TestAdaptation(t *testing.T) {
 				setMachine(t, q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736],"offline":[12]}`)
 			}},
 		{name: "a pod's CPU is reserved", file: cpu, steps: "adapt", loses: app, omits: "online",
-			happen: func(_ *testing.T, q *startup.Input) { q.Config.ReservedSystemCPUs = "0-2" }},
+			happen: func(_ *testing.T, q *startup.Input) {
+				q.Config.SetFields(func(c *config.Config) { c.ReservedSystemCPUs = "0-2" })
+			}},
 		{name: "a conversion alone would not help", file: cpu, steps: "adapt", happen: func(t *testing.T, q *startup.Input) {
 			q.Files[cpu] = written(t, "cpu/1.29/static-3pods.json")
 			setMachine(t, q, twoMoreCPUs)
@@ -202,16 +205,20 @@ func TestRenewal(t *testing.T) {
 	const unavoidable = "cannot be repaired without a loss"
 	checkPlans(t, []planCase{
 		{name: "policy turned off", file: cpu, steps: "renew", loses: main + " " + worker + " " + app, says: unavoidable,
-			happen: func(_ *testing.T, q *startup.Input) { q.Config.CPUManagerPolicy = "none" }},
+			happen: func(_ *testing.T, q *startup.Input) {
+				q.Config.SetFields(func(c *config.Config) { c.CPUManagerPolicy = "none" })
+			}},
 		{name: "no pod was admitted", file: cpu, steps: "renew", says: "no pod has exclusive CPUs", happen: func(t *testing.T, q *startup.Input) {
 			q.Files = startup.Files{cpu: {}}
 			encode(t, q, allocated, new(kubelet.AllocatedState))
 		}},
 		{name: "only the CPU policy is static", file: memory, steps: "renew", says: "assigns nothing", happen: func(_ *testing.T, q *startup.Input) {
-			q.Files[memory], q.Config.MemoryManagerPolicy, q.Config.ReservedMemory = []byte{}, "None", nil
+			q.Files[memory] = []byte{}
+			q.Config.SetFields(func(c *config.Config) { c.MemoryManagerPolicy, c.ReservedMemory = "None", nil })
 		}},
 		{name: "only the memory policy is static", file: memory, steps: "renew", loses: "?", happen: func(_ *testing.T, q *startup.Input) {
-			q.Files, q.Config.CPUManagerPolicy = startup.Files{memory: {}}, "none"
+			q.Files = startup.Files{memory: {}}
+			q.Config.SetFields(func(c *config.Config) { c.CPUManagerPolicy = "none" })
 		}},
 		{name: "no pod is pinned", file: cpu, steps: "renew", says: "no running container is affected",
 			happen: func(_ *testing.T, q *startup.Input) { runBurstable(q); q.Files[cpu] = []byte{} }},
@@ -271,7 +278,7 @@ func TestSalvage(t *testing.T) {
 			runBurstable(q)
 			*q = withSpec(t, *q, "{}")
 			q.Releases, q.Specs.Listed, q.Specs.ByUID[app].Claims = []string{"1.30"}, true, 1
-			q.Config.FeatureGates = map[string]bool{"DynamicResourceAllocation": true}
+			q.Config.SetFields(func(c *config.Config) { c.FeatureGates = map[string]bool{"DynamicResourceAllocation": true} })
 			q.Files[claims] = written(t, "dra/1.30/2claims.json")
 			cutAfter(q, claims, "}]")
 		}},
@@ -310,7 +317,8 @@ func TestRestorationHidesPluginData(t *testing.T) {
 func TestFindRestoresDoesNotConvert(t *testing.T) {
 	q := healthy(t)
 	q.Files = startup.Files{cpu: written(t, "cpu/1.36/none-empty+PLRM.json")}
-	q.Config.CPUManagerPolicy, q.Releases = "none", []string{"1.35"}
+	q.Releases = []string{"1.35"}
+	q.Config.SetFields(func(c *config.Config) { c.CPUManagerPolicy = "none" })
 	if plan, err := remedy.FindRestores(t.Context(), q); err != nil || len(plan.Changes) > 0 {
 		t.Errorf("got %+v, %v; want no change of an intact file", plan.Changes, err)
 	}

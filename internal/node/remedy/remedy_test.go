@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -29,11 +30,11 @@ const (
 // healthy is a node with files of kubelet 1.37: 16 CPUs on two NUMA nodes.
 func healthy(t *testing.T) startup.Input {
 	t.Helper()
-	q := startup.Input{Releases: []string{"1.37"}, Lenient: true, Files: startup.Files{}, Config: startup.Config{
+	q := startup.Input{Releases: []string{"1.37"}, Lenient: true, Files: startup.Files{}, Config: config.OfFields(config.Config{
 		CPUManagerPolicy: "static", ReservedSystemCPUs: "0-1", MemoryManagerPolicy: "Static",
 		KubeReserved: map[string]string{"memory": "1948Mi"}, EvictionHard: map[string]string{"memory.available": "100Mi"},
 		ReservedMemory: []startup.MemoryReservation{{NUMANode: 0, Limits: map[string]string{"memory": "1Gi"}}, {NUMANode: 1, Limits: map[string]string{"memory": "1Gi"}}},
-	}}
+	})}
 	setMachine(t, &q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736]}`)
 	q.Files[cpu] = written(t, "cpu/1.37/static-3pods.json")
 	has := func(cpus int64) kubelet.Requirements {
@@ -142,26 +143,40 @@ var situations = []struct {
 		setMachine(t, q, `{"sockets":2,"coresPerNuma":8,"memoryPerNuma":[68719476736,4294967296]}`)
 	}, "memory: renew", app},
 	{"reserved memory moved", func(_ *testing.T, q *startup.Input) {
-		q.Config.ReservedMemory = []startup.MemoryReservation{{NUMANode: 0, Limits: map[string]string{"memory": "2Gi"}}}
+		q.Config.SetFields(func(c *config.Config) {
+			c.ReservedMemory = []startup.MemoryReservation{{NUMANode: 0, Limits: map[string]string{"memory": "2Gi"}}}
+		})
 	}, "memory: adapt", ""},
-	{"reserved memory of another sum", func(_ *testing.T, q *startup.Input) { q.Config.ReservedMemory = q.Config.ReservedMemory[:1] }, "", ""},
-	{"CPUs of a pod reserved", func(_ *testing.T, q *startup.Input) { q.Config.ReservedSystemCPUs = "0-2" }, "cpu: adapt", app},
+	{"reserved memory of another sum", func(_ *testing.T, q *startup.Input) {
+		q.Config.SetFields(func(c *config.Config) { c.ReservedMemory = c.ReservedMemory[:1] })
+	}, "", ""},
+	{"CPUs of a pod reserved", func(_ *testing.T, q *startup.Input) {
+		q.Config.SetFields(func(c *config.Config) { c.ReservedSystemCPUs = "0-2" })
+	}, "cpu: adapt", app},
 	{"reserved strictly", func(_ *testing.T, q *startup.Input) {
-		q.Config.CPUManagerPolicyOptions = map[string]string{"strict-cpu-reservation": "true"}
+		q.Config.SetFields(func(c *config.Config) {
+			c.CPUManagerPolicyOptions = map[string]string{"strict-cpu-reservation": "true"}
+		})
 	}, "cpu: adapt", ""},
 	{"strictly reserved CPUs moved, and no file tells of pods", func(t *testing.T, q *startup.Input) {
-		q.Files, q.Config.ReservedSystemCPUs = startup.Files{}, "14-15"
-		q.Config.CPUManagerPolicyOptions = map[string]string{"strict-cpu-reservation": "true"}
+		q.Files = startup.Files{}
+		q.Config.SetFields(func(c *config.Config) { c.ReservedSystemCPUs = "14-15" })
+		q.Config.SetFields(func(c *config.Config) {
+			c.CPUManagerPolicyOptions = map[string]string{"strict-cpu-reservation": "true"}
+		})
 		encode(t, q, cpu, &kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "2-15"})
 	}, "cpu: adapt", ""},
-	{"policy turned off", func(_ *testing.T, q *startup.Input) { q.Config.CPUManagerPolicy = "none" }, "cpu: renew", main + " " + worker + " " + app},
+	{"policy turned off", func(_ *testing.T, q *startup.Input) {
+		q.Config.SetFields(func(c *config.Config) { c.CPUManagerPolicy = "none" })
+	}, "cpu: renew", main + " " + worker + " " + app},
 	{"policy turned on", func(t *testing.T, q *startup.Input) { encode(t, q, cpu, &kubelet.CPUState{PolicyName: "none"}) }, "cpu: renew", ""},
 	{"written by an early 1.36", func(t *testing.T, q *startup.Input) {
 		blob, err := os.ReadFile("../../../testdata/kubelets/cpu/1.36/none-empty+PLRM.json")
 		if err != nil {
 			t.Fatal(err)
 		}
-		q.Files[cpu], q.Config.CPUManagerPolicy, q.Releases = blob, "none", []string{"1.35"}
+		q.Files[cpu], q.Releases = blob, []string{"1.35"}
+		q.Config.SetFields(func(c *config.Config) { c.CPUManagerPolicy = "none" })
 	}, "cpu: convert", ""},
 	{"two faults", func(t *testing.T, q *startup.Input) {
 		edit(q, cpu, "8,10,12", "8,10,13")
@@ -247,10 +262,10 @@ func TestKilled(t *testing.T) {
 		if err := d.Decode(&node); err != nil {
 			t.Fatal(err)
 		}
-		q := startup.Input{Releases: []string{node.Release}, Files: startup.Files{}, Config: startup.Config{
+		q := startup.Input{Releases: []string{node.Release}, Files: startup.Files{}, Config: config.OfFields(config.Config{
 			CPUManagerPolicy: "static", ReservedSystemCPUs: "0", MemoryManagerPolicy: "Static", SystemReserved: map[string]string{"memory": "924Mi"},
 			ReservedMemory: []startup.MemoryReservation{{Limits: map[string]string{"memory": "1Gi"}}},
-		}}
+		})}
 		setMachine(t, &q, string(node.Machine))
 		for name, content := range node.Files {
 			q.Files[name] = []byte(content)

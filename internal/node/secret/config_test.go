@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
@@ -84,13 +83,11 @@ func TestLine(t *testing.T) {
 
 // outcome is what a kubelet makes of its configuration, without the texts that masking may change.
 func outcome(s config.Source) string {
-	c := s.Config()
+	c := config.Resolve(s.Config(), config.NewestRelease(), nil)
 	amounts, _ := json.Marshal([]any{c.MaxPods, c.PodsPerCore, c.FailCgroupV1, c.StaticCPU(), c.StaticMemory(), len(c.ReservedMemory)})
-	releases := kubelet.Releases()
-	effective := config.Resolve(c, releases[len(releases)-1].Name, nil)
 	var invalid []string
 	for at := config.AtFlags; at <= config.AtSetup && !c.Unreadable; at++ {
-		for _, fault := range effective.Violations(at, false) {
+		for _, fault := range c.Violations(at, false) {
 			invalid = append(invalid, fault.Path)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -26,7 +27,7 @@ func BenchmarkStart(b *testing.B) {
 		}
 	})
 	b.Run("largest", func(b *testing.B) {
-		q := startup.Input{Machine: largest(), Config: static(nil, "4097"), Only: kubelet.CPU}
+		q := startup.Input{Machine: largest(), Config: config.OfFields(static(nil, "4097")), Only: kubelet.CPU}
 		for b.Loop() {
 			if _, err := startup.Start(q); err != nil {
 				b.Fatal(err)

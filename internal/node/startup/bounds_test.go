@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
@@ -42,11 +43,11 @@ func TestLargestMachine(t *testing.T) {
 		{"distribute-cpus-across-numa", "4", "0-3"},
 		{"distribute-cpus-across-numa", "4000", ""}, // nobody can weigh these
 	}) {
-		config := static(nil, c.reserved)
+		settings := static(nil, c.reserved)
 		if c.options != "" {
-			config.CPUManagerPolicyOptions = map[string]string{c.options: "true"}
+			settings.CPUManagerPolicyOptions = map[string]string{c.options: "true"}
 		}
-		answers, err := startup.Start(startup.Input{Machine: largest(), Config: config, Only: kubelet.CPU, Releases: []string{"1.37"},
+		answers, err := startup.Start(startup.Input{Machine: largest(), Config: config.OfFields(settings), Only: kubelet.CPU, Releases: []string{"1.37"},
 			Gates: map[string]bool{"CPUManagerPolicyAlphaOptions": true}})
 		if err != nil {
 			t.Fatal(err)
@@ -88,9 +89,9 @@ func TestManyOrders(t *testing.T) {
 	for p := range 64 {
 		state.Entries[fmt.Sprint("p", p)] = map[string][]kubelet.Block{"c": {{NUMAAffinity: []int{p % 8, (p*3 + 1) % 8}, Type: "memory", Size: uint64(1+p) << 20}}}
 	}
-	config := startup.Config{MemoryManagerPolicy: "Static", EvictionHard: map[string]string{}, SystemReserved: map[string]string{"memory": "1Mi"},
+	settings := startup.Config{MemoryManagerPolicy: "Static", EvictionHard: map[string]string{}, SystemReserved: map[string]string{"memory": "1Mi"},
 		ReservedMemory: []startup.MemoryReservation{{Limits: map[string]string{"memory": "1Mi"}}}}
-	answers, err := startup.Start(startup.Input{Machine: m, Config: config, Only: kubelet.Memory, Files: startup.Files{startup.MemoryManagerState: memoryFile(t, &state)}})
+	answers, err := startup.Start(startup.Input{Machine: m, Config: config.OfFields(settings), Only: kubelet.Memory, Files: startup.Files{startup.MemoryManagerState: memoryFile(t, &state)}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,9 +119,9 @@ func TestManyContainers(t *testing.T) {
 	for p := range 8 {
 		state.Entries[fmt.Sprint("p", p)] = map[string][]kubelet.Block{"c": {{NUMAAffinity: []int{2}, Type: "memory", Size: 1 << 20}}}
 	}
-	in := startup.Input{Releases: []string{"1.37"}, Machine: m, Only: kubelet.Memory, Config: startup.Config{
+	in := startup.Input{Releases: []string{"1.37"}, Machine: m, Only: kubelet.Memory, Config: config.OfFields(config.Config{
 		MemoryManagerPolicy: "Static", EvictionHard: map[string]string{}, SystemReserved: map[string]string{"memory": "1Mi"},
-		ReservedMemory: []startup.MemoryReservation{{Limits: map[string]string{"memory": "1Mi"}}}}}
+		ReservedMemory: []startup.MemoryReservation{{Limits: map[string]string{"memory": "1Mi"}}}})}
 	rebuilt, err := startup.RebuildMemoryState(in, &state)
 	if err != nil {
 		t.Fatal(err)
@@ -149,8 +150,8 @@ func TestRebuildNeedsAllOrders(t *testing.T) {
 	}
 	state := kubelet.MemoryState{PolicyName: "Static", Entries: kubelet.ContainerMemory{"large": containers}}
 	in := startup.Input{Releases: []string{"1.37"}, Machine: m, Files: startup.Files{startup.MemoryManagerState: memoryFile(t, &state)},
-		Config: startup.Config{MemoryManagerPolicy: "Static", EvictionHard: map[string]string{}, SystemReserved: map[string]string{"memory": "1Mi"},
-			ReservedMemory: []startup.MemoryReservation{{Limits: map[string]string{"memory": "1Mi"}}}}}
+		Config: config.OfFields(config.Config{MemoryManagerPolicy: "Static", EvictionHard: map[string]string{}, SystemReserved: map[string]string{"memory": "1Mi"},
+			ReservedMemory: []startup.MemoryReservation{{Limits: map[string]string{"memory": "1Mi"}}}})}
 	if _, err := startup.RebuildMemoryState(in, &state); err == nil || !strings.Contains(err.Error(), "overlapping groups") {
 		t.Errorf("got the error %v, want one about overlapping groups", err)
 	}
@@ -176,7 +177,7 @@ func TestNeverEnds(t *testing.T) {
 			{ID: 0, Threads: []int{first, first + 1, first + 2}}, {ID: 1, Threads: []int{first + 3, first + 4}}, {ID: 2, Threads: []int{first + 5, first + 6}}}})
 	}
 	a := startOne(t, startup.Input{Releases: []string{"1.37"}, Machine: m, Only: kubelet.CPU,
-		Config: static(map[string]string{"full-pcpus-only": "true", "distribute-cpus-across-numa": "true"}, "28")})
+		Config: config.OfFields(static(map[string]string{"full-pcpus-only": "true", "distribute-cpus-across-numa": "true"}, "28"))})
 	if a.Starts || !strings.Contains(a.Undecided, "hangs") || a.Stage != startup.StageCPUNew {
 		t.Errorf("got stage %s, undecided %q, error %q; want an undecided start in cpu-new that never ends", a.Stage, a.Undecided, a.Error)
 	}

@@ -27,11 +27,11 @@ func TestParseConfig(t *testing.T) {
 			c.IgnoreEvictionThreshold, c.FeatureGates = true, map[string]bool{"LoggingAlphaOptions": true}
 		},
 	} {
-		want := startup.Config{}.In("1.37") // with its defaults
+		want := config.PerRelease{}.In("1.37") // with its defaults
 		change(&want)
-		got, err := config.Parse([]byte(doc))
+		got := config.Parse([]byte(doc)).In("1.37")
 		if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(startup.Config{})); diff != "" {
-			t.Errorf("%s: error %v; configuration (-want +got):\n%s", doc, err, diff)
+			t.Errorf("%s: configuration (-want +got):\n%s", doc, diff)
 		}
 	}
 }
@@ -57,12 +57,7 @@ func TestBrokenConfigs(t *testing.T) {
 		`{"reservedMemory":[{"numaNode":99999999999}]}`:  wrong + "number 99999999999 into Go struct field MemoryReservation.reservedMemory.numaNode of type int32",
 		`{"featureGates":{"A":"x"}}`:                     wrong + "string into Go struct field KubeletConfiguration.featureGates of type bool",
 	} {
-		config, err := config.Parse([]byte(doc))
-		if err == nil || err.Error() != "kubelet configuration: "+want {
-			t.Errorf("%s: %v, want %s", doc, err, want)
-			continue
-		}
-		a := startOne(t, startup.Input{Releases: []string{"1.37"}, Config: config})
+		a := startOne(t, startup.Input{Releases: []string{"1.37"}, Config: config.Parse([]byte(doc))})
 		if a.Starts || a.Stage != startup.StageConfig || a.Error != want {
 			t.Errorf("%s: %s %q, want %q", doc, a.Stage, a.Error, want)
 		}
@@ -77,10 +72,7 @@ func TestKeys(t *testing.T) {
 		`{"serverCertificateKeyAlgorithm":"ML-DSA-44","tlsMinVersion":"VersionTLS13"}`:             "",
 		`{"serverCertificateKeyAlgorithm":"ML-DSA-44","tlsMinVersion":"VersionTLS12"}`:             `tlsMinVersion "VersionTLS12" is incompatible with serverCertificateKeyAlgorithm "ML-DSA-44", ML-DSA requires VersionTLS13`,
 	} {
-		c, err := config.Parse([]byte(doc))
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := config.Parse([]byte(doc))
 		for _, release := range []string{"1.37", "1.38"} { // 1.37 ignores the fields
 			a := startOne(t, startup.Input{Releases: []string{release}, Config: c, Lenient: true, Machine: machine.Machine{CPUs: 1, MemoryCapacity: 1 << 30}})
 			if good := want == "" || release == "1.37"; good != a.Starts || !good && !strings.Contains(a.Error, "invalid configuration: "+want+", path:") {
@@ -92,10 +84,7 @@ func TestKeys(t *testing.T) {
 
 // The texts and their order are those of ValidateKubeletConfiguration.
 func TestNegativePodLimits(t *testing.T) {
-	c, err := config.Parse([]byte(`{"topologyManagerScope":"x","podsPerCore":-2,"maxPods":-1}`))
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := config.Parse([]byte(`{"topologyManagerScope":"x","podsPerCore":-2,"maxPods":-1}`))
 	const want = "error: [invalid configuration: maxPods (--max-pods) -1 must not be a negative number, " +
 		"invalid configuration: podsPerCore (--pods-per-core) -2 must not be a negative number, invalid configuration: topologyManagerScope "
 	a := startOne(t, startup.Input{Releases: []string{"1.37"}, Config: c, Machine: machine.Machine{CPUs: 1, MemoryCapacity: 1 << 30}})

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -30,7 +31,7 @@ func TestEvictionHard(t *testing.T) {
 	} {
 		q := newNode(t).input()
 		q.Releases = nil
-		q.Config.EvictionHard = c.hard
+		q.Config.SetFields(func(settings *config.Config) { settings.EvictionHard = c.hard })
 		answers, err := startup.Start(q)
 		if err != nil {
 			t.Fatal(err)

@@ -31,7 +31,7 @@ func FuzzExplain(f *testing.F) {
 			name = startup.CPUManagerState
 		}
 		q := startup.Input{Releases: []string{"1.31", "1.37"}, Machine: m, Files: startup.Files{name: []byte(file)}, Lenient: true}
-		q.Config, _ = config.Parse([]byte(configuration))
+		q.Config = config.Parse([]byte(configuration))
 		answers, err := startup.Start(q)
 		if err != nil {
 			return

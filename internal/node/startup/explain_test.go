@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	snapshot "github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
@@ -163,8 +164,8 @@ func TestExplain(t *testing.T) {
 // A cause that stops only some of all known kubelets is a warning; one that
 // stops a kubelet that was asked for is not.
 func TestSeverity(t *testing.T) {
-	q := startup.Input{Config: startup.Config{CPUManagerPolicy: "static", SystemReserved: map[string]string{"cpu": "1"},
-		CPUManagerPolicyOptions: map[string]string{"strict-cpu-reservation": "true"}}}
+	q := startup.Input{Config: config.OfFields(config.Config{CPUManagerPolicy: "static", SystemReserved: map[string]string{"cpu": "1"},
+		CPUManagerPolicyOptions: map[string]string{"strict-cpu-reservation": "true"}})}
 	var err error
 	if q.Machine, err = machine.Parse([]byte(`{"coresPerNuma":4,"memoryPerNuma":[4294967296]}`)); err != nil {
 		t.Fatal(err)

@@ -23,7 +23,7 @@ func FuzzParseConfig(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, doc []byte) {
-		c, err := config.Parse(doc)
+		c := config.Parse(doc)
 		answers, fault := startup.Start(startup.Input{Config: c, Machine: machine.Machine{CPUs: 2, Sockets: 1,
 			Nodes: []machine.Node{{Memory: 1 << 30, Cores: []machine.Core{{Threads: []int{0}}, {Threads: []int{1}}}}}}})
 		if fault != nil {
@@ -31,12 +31,17 @@ func FuzzParseConfig(f *testing.F) {
 		}
 		for _, a := range answers {
 			sound(t, a)
-			if err != nil && (a.Starts || a.Stage != startup.StageConfig) {
-				t.Errorf("refused (%v), and yet %s goes on to %s", err, a.Release, a.Stage)
+			loaded := c.In(a.Release)
+			if !loaded.Unreadable {
+				continue
 			}
-		}
-		if err != nil && strings.Contains(err.Error(), "\n") {
-			t.Errorf("%q is not one line", err)
+			refusal := loaded.Refusals[0].Lines[0]
+			if a.Starts || a.Stage != startup.StageConfig {
+				t.Errorf("refused (%s), and yet %s goes on to %s", refusal, a.Release, a.Stage)
+			}
+			if strings.Contains(refusal, "\n") {
+				t.Errorf("%q is not one line", refusal)
+			}
 		}
 	})
 }
@@ -54,7 +59,7 @@ func FuzzStart(f *testing.F) {
 			return
 		}
 		q := startup.Input{Machine: m, Files: startup.Files{}, Gates: map[string]bool{}}
-		q.Config, _ = config.Parse(configuration)
+		q.Config = config.Parse(configuration)
 		if q.Only = kubelet.Memory; cpu {
 			q.Only = kubelet.CPU
 		}

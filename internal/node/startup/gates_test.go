@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -42,7 +43,7 @@ func TestGateFaults(t *testing.T) {
 	} {
 		for release := range strings.FieldsSeq(c.releases) {
 			q := startup.Input{Releases: []string{release}, Machine: machine.Machine{CPUs: 1, MemoryCapacity: 1 << 30}}
-			q.Config.FeatureGates = gates(c.gates)
+			q.Config.SetFields(func(settings *config.Config) { settings.FeatureGates = gates(c.gates) })
 			a := startOne(t, q)
 			got := a.Possible
 			if !a.Random && !a.Starts {
@@ -75,7 +76,7 @@ func TestStages(t *testing.T) {
 		{"1.37", "AllAlpha=false", "AllAlpha", ""},
 	} {
 		q := startup.Input{Releases: []string{c.release}, Gates: gates(c.flags), Machine: machine.Machine{CPUs: 1, MemoryCapacity: 1 << 30}}
-		q.Config.FeatureGates = gates(c.file)
+		q.Config.SetFields(func(settings *config.Config) { settings.FeatureGates = gates(c.file) })
 		if diff := cmp.Diff(gates(c.want), startOne(t, q).Gates); diff != "" {
 			t.Errorf("--feature-gates %q over %q on %s (-want +got):\n%s", c.flags, c.file, c.release, diff)
 		}

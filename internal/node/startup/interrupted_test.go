@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -71,7 +72,7 @@ func allCPUs(t *testing.T, content string) bool {
 	}
 	answers, err := startup.Start(startup.Input{
 		Releases: []string{"1.37"}, Only: kubelet.CPU, Machine: m, Files: startup.Files{startup.CPUManagerState: []byte(content)},
-		Config: startup.Config{CPUManagerPolicy: "static", ReservedSystemCPUs: "0"}, Gates: map[string]bool{"PodLevelResourceManagers": strings.Contains(content, "podEntries")},
+		Config: config.OfFields(config.Config{CPUManagerPolicy: "static", ReservedSystemCPUs: "0"}), Gates: map[string]bool{"PodLevelResourceManagers": strings.Contains(content, "podEntries")},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -101,10 +102,10 @@ func TestKilledBetweenWrites(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		q := startup.Input{Releases: []string{node.Release}, Machine: m, Files: startup.Files{}, Config: startup.Config{
+		q := startup.Input{Releases: []string{node.Release}, Machine: m, Files: startup.Files{}, Config: config.OfFields(config.Config{
 			CPUManagerPolicy: "static", ReservedSystemCPUs: "0", MemoryManagerPolicy: "Static", SystemReserved: map[string]string{"memory": "924Mi"},
 			ReservedMemory: []startup.MemoryReservation{{Limits: map[string]string{"memory": "1Gi"}}},
-		}}
+		})}
 		for name, content := range node.Files {
 			q.Files[name] = []byte(content)
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -67,7 +68,7 @@ func (n *node) input() startup.Input {
 		}
 	}
 	maps.Copy(files, n.files)
-	return startup.Input{Releases: []string{n.release}, Machine: m, Config: n.config, Files: files, Gates: n.gates}
+	return startup.Input{Releases: []string{n.release}, Machine: m, Config: config.OfFields(n.config), Files: files, Gates: n.gates}
 }
 
 func (n *node) option(name string) {

@@ -25,9 +25,10 @@ func (s *start) checkSystemZ(stage, field, policy string) {
 // PlatformCPUs returns the reserved CPUs on StarlingX, and an empty set elsewhere. That kubelet records them as the
 // entry of each platform pod, so they are shared although they look assigned.
 func (in *Input) PlatformCPUs() cpuset.CPUSet {
+	settings := in.AsInstalled(in.Config)
 	// Reserved says how the vendor's kubelet treats reserved CPUs. Only StarlingX has ReservedUnchecked.
-	if in.Config.Reserved != config.ReservedUnchecked {
+	if settings.Reserved != config.ReservedUnchecked {
 		return cpuset.CPUSet{}
 	}
-	return cpulist.Set(in.Config.ReservedSystemCPUs)
+	return cpulist.Set(settings.ReservedSystemCPUs)
 }

@@ -1,6 +1,7 @@
 package startup
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -116,4 +117,17 @@ func Releases() (names []string) {
 		}
 	}
 	return names
+}
+
+// NearestRelease returns minor if its start can be simulated. Otherwise it returns the oldest or the newest release that can
+// be simulated, whichever is nearer.
+func NearestRelease(minor string) string {
+	known := Releases()
+	switch {
+	case slices.Contains(known, minor):
+		return minor
+	case kubelet.Span{From: oldestRelease}.Has(minor):
+		return known[len(known)-1]
+	}
+	return oldestRelease
 }

@@ -37,9 +37,7 @@ func TestReservedElsewhere(t *testing.T) {
 				continue
 			}
 			named := `{"reservedSystemCPUs":"` + p[0].Better + `",` + string(r.Config[1:])
-			if q.Config, err = config.Parse([]byte(named)); err != nil {
-				t.Fatal(err)
-			}
+			q.Config = config.Parse([]byte(named))
 			if a := startOne(t, q); !a.Starts {
 				t.Errorf("%s with reservedSystemCPUs %s: %s", r.ID, p[0].Better, a.Error)
 			}

@@ -107,7 +107,7 @@ func TestPodLimit(t *testing.T) {
 		if err := source.Change(setting, nil); err != nil {
 			t.Fatal(err)
 		}
-		if c := source.Config(); c.PodLimit() != want {
+		if c := source.Config().In(config.NewestRelease()); c.PodLimit() != want {
 			t.Errorf("%s: got %d, want %d", setting, c.PodLimit(), want)
 		}
 	}

@@ -73,5 +73,27 @@ func (in *Input) SettingsIn(release string) config.Effective {
 	return config.Resolve(in.Config, release, in.Gates)
 }
 
-// Settings returns what the kubelet of the newest selected release runs with.
-func (in *Input) Settings() config.Effective { return in.SettingsIn(in.newestSelected()) }
+// Settings returns what the kubelet runs with that the question is about. See [Input.AsAsked].
+func (in *Input) Settings() config.Effective { return in.AsAsked(in.Config) }
+
+// AsAsked returns c as the kubelet loads it that the question is about. Use it for a prediction that is not made for each
+// release. Of several releases, the newest one counts that can read c.
+func (in *Input) AsAsked(c config.PerRelease) config.Effective {
+	asked := slices.DeleteFunc(Releases(), func(release string) bool { return !in.selects(release) })
+	if len(in.Releases) == 0 && in.Previous != "" {
+		asked = []string{NearestRelease(in.Previous)}
+	}
+	return config.Resolve(c, c.LastReadable(asked), in.Gates)
+}
+
+// AsInstalled returns c as the installed kubelet loads it. Use it for facts about the present node.
+//
+// If that kubelet is unknown or cannot read c, the newest release that can read c stands in for it. For example, the pods still
+// run with these settings after an upgrade to a release that lacks one of the flags.
+func (in *Input) AsInstalled(c config.PerRelease) config.Effective {
+	candidates := Releases()
+	if in.Previous != "" {
+		candidates = append(candidates, NearestRelease(in.Previous)) // the last one is tried first
+	}
+	return config.Resolve(c, c.LastReadable(candidates), in.Gates)
+}

@@ -3,6 +3,7 @@ package startup
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
@@ -24,7 +25,7 @@ type Input struct {
 	// ignores the gates that it does not have.
 	Gates   map[string]bool
 	Machine machine.Machine
-	Config  Config
+	Config  config.PerRelease
 	Files   Files
 	// Gaps are the parts of this input that are not known. A start that depends on one is
 	// undecided.

@@ -99,10 +99,7 @@ func TestMissingIsNotEmpty(t *testing.T) {
 // TestStrangeFields: a release stops at fields that it does not have, or drops
 // them.
 func TestStrangeFields(t *testing.T) {
-	config, err := config.Parse([]byte(`{"kind":"KubeletConfiguration","foo":1,"port":1,"port":2,"mergeDefaultEvictionSettings":true,"evictionHard":{}}`))
-	if err != nil {
-		t.Fatal(err)
-	}
+	config := config.Parse([]byte(`{"kind":"KubeletConfiguration","foo":1,"port":1,"port":2,"mergeDefaultEvictionSettings":true,"evictionHard":{}}`))
 	q := startup.Input{Config: config, Machine: machine.Machine{CPUs: 1, MemoryCapacity: 1 << 30}}
 	for _, c := range []struct{ release, want, memory string }{
 		{"1.32", `strict decoding error: unknown field "foo", duplicate field "port", unknown field "mergeDefaultEvictionSettings"`, ""},
@@ -178,7 +175,7 @@ func TestTopologyManager(t *testing.T) {
 		{"1.37", "restricted", map[string]string{"prefer-closest-numa-nodes": "x"}, `bad value for option "prefer-closest-numa-nodes": strconv.ParseBool: parsing "x": invalid syntax`},
 	} {
 		a := startOne(t, startup.Input{Releases: []string{c.release}, Machine: nine,
-			Config: startup.Config{TopologyManagerPolicy: c.policy, TopologyManagerPolicyOptions: c.options}})
+			Config: config.OfFields(config.Config{TopologyManagerPolicy: c.policy, TopologyManagerPolicyOptions: c.options})})
 		sound(t, a)
 		if a.Error != c.want || (c.want != "") != (a.Stage == startup.StageTopology) {
 			t.Errorf("%s %s %v: %s %q, want %q", c.release, c.policy, c.options, a.Stage, a.Error, c.want)
@@ -186,7 +183,7 @@ func TestTopologyManager(t *testing.T) {
 	}
 	for release, want := range map[string]string{"1.32": "Topology Manager Policy Beta-level Options not enabled", "1.33": "topology manager policy beta-level options not enabled"} {
 		a := startOne(t, startup.Input{Releases: []string{release}, Machine: nine, Gates: map[string]bool{"TopologyManagerPolicyBetaOptions": false},
-			Config: startup.Config{TopologyManagerPolicy: "restricted", TopologyManagerPolicyOptions: map[string]string{"max-allowable-numa-nodes": "16"}}})
+			Config: config.OfFields(config.Config{TopologyManagerPolicy: "restricted", TopologyManagerPolicyOptions: map[string]string{"max-allowable-numa-nodes": "16"}})})
 		if !strings.HasPrefix(a.Error, want) {
 			t.Errorf("%s: %q, want %q", release, a.Error, want)
 		}
