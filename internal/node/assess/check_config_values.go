@@ -12,7 +12,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
-	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -140,23 +139,6 @@ func correctAmount(refused string) string {
 		unit = "k"
 	}
 	return number + unit
-}
-
-// reservedCPUsWithCgroup returns the wording and corrections for reservedSystemCPUs together with a reserved cgroup,
-// which the kubelet refuses. The corrections remove reservedSystemCPUs, and preferably reserve as many CPUs with
-// kubeReserved. The cgroup stays, as other fields may need it.
-func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
-	cgroup := "kubeReservedCgroup"
-	if co.settings().KubeReservedCgroup == "" {
-		cgroup = "systemReservedCgroup"
-	}
-	f := fault("reservedSystemCPUs cannot be combined with "+cgroup, "")
-	remove := co.edit.remove(p.Field)
-	if listed, _ := cpulist.Parse(p.Was, machine.MaxCPUs); len(listed) > 0 {
-		f.corrections = append(f.corrections, changing(remove, co.edit.setText("kubeReserved.cpu", strconv.Itoa(len(listed)))))
-	}
-	f.corrections = append(f.corrections, changing(remove))
-	return f
 }
 
 func (co corrector) absentReservedCPUs(p problem.Problem) configFault {

@@ -49,7 +49,9 @@ var wrongReservationEntries = []Entry{{
 	ID:    "reserved-cpus-with-cgroup",
 	Texts: []Text{"can't use reservedSystemCPUs (--reserved-cpus) with systemReservedCgroup"},
 	Says:  "reservedSystemCPUs is set together with systemReservedCgroup or kubeReservedCgroup",
-	Cause: "the kubelet does not allow this combination; reserve CPUs with kubeReserved.cpu, or remove the cgroup setting",
+	Cause: `the kubelet does not allow this combination. To keep the list of CPUs, set kubeReservedCgroup and systemReservedCgroup to "". ` +
+		"That is harmless unless enforceNodeAllocatable names kube-reserved or system-reserved. " +
+		"If it does, replace the list with a count in kubeReserved.cpu; the kubelet then chooses the reserved CPUs itself",
 }, {
 	ID:    "bad-reservation",
 	Texts: []Text{BadReservation},

@@ -1,0 +1,95 @@
+package assess
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/quantity"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// reservedCPUsWithCgroup returns the wording and corrections for reservedSystemCPUs together with a reserved cgroup, which the
+// kubelet refuses. The corrections normally keep the list of CPUs, because the cgroups are often just a distribution's defaults.
+// If a cgroup is enforced, or if the user sets one with --set, they replace the list with a count instead.
+func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
+	var fields []string
+	var clearings []Action
+	isCgroupWanted := false
+	for _, cgroup := range slices.Backward(co.settings().ReservedCgroups()) { // kubeReservedCgroup first
+		fields = append(fields, cgroup.Field)
+		clearings = append(clearings, co.edit.clearCgroup(cgroup.Field))
+		isCgroupWanted = isCgroupWanted || len(cgroup.Enforcements) > 0 || co.asksAbout(cgroup.Field)
+	}
+	headline := "reservedSystemCPUs cannot be combined with " + words.And(fields...)
+	listed, _ := cpulist.Parse(p.Was, machine.MaxCPUs) // empty if the list is malformed
+	if !isCgroupWanted && !hasImpossibleEdit(co.Node, clearings) {
+		note := "it is harmless to empty " + words.Plural(len(fields), "this field", "these fields") +
+			", because the kubelet uses a reserved cgroup only if enforceNodeAllocatable names its reservation"
+		corrections := []candidate{changing(clearings...).noting(note)}
+		if len(listed) == 0 {
+			const minReservedCPUs = 1
+			meant := cpulist.Set(plainPunctuation.Replace(p.Was))
+			for _, c := range co.edit.reservedCPUEdits(meant, minReservedCPUs) {
+				corrections = append(corrections, changing(slices.Concat(clearings, c.actions)...).noting(note))
+			}
+		}
+		return fault(headline, "", corrections...)
+	}
+
+	remove := co.edit.remove(p.Field)
+	if len(listed) == 0 {
+		return fault(headline, "", changing(remove).noting("without reservedSystemCPUs, the kubelet chooses the reserved CPUs itself"))
+	}
+	note := "without the list " + listed.String() + ", the kubelet chooses the reserved CPUs itself, and may give a listed CPU to a pod"
+	asCount := append([]Action{remove}, co.edit.reserveCount(len(listed))...)
+	return fault(headline, "", changing(asCount...).noting(note), changing(remove).noting(note))
+}
+
+// k0sFixesCgroup are the releases of k0s that overwrite the kubeReservedCgroup of a worker profile.
+var k0sFixesCgroup = kubelet.Span{To: "1.31"}
+
+// clearCgroup returns the action that sets kubeReservedCgroup or systemReservedCgroup to "". To remove the field would not be
+// enough, because another file or the distribution may then supply a value.
+func (ed editor) clearCgroup(field string) Action {
+	const empty = `""`
+	isOldK0s := ed.Node.Distribution == "k0s" && k0sFixesCgroup.Has(ed.Start.Release)
+	if !isOldK0s || field != "kubeReservedCgroup" {
+		return ed.set(field, empty)
+	}
+	a := ed.setAt(config.Place{Flag: config.FlagFor(field)}, field, empty)
+	a.Text = "in " + cmp.Or(a.File, "the unit of k0s") + " set " + a.Flag + "= within --kubelet-extra-args, " +
+		"because this release of k0s ignores the field in a worker profile"
+	if a.File == "" { // ckpt adds a reload only for a file that it knows
+		a.Text += "; then run sudo systemctl daemon-reload"
+	}
+	return a
+}
+
+// reserveCount returns the edits after which kubeReserved and systemReserved together reserve count CPUs. It changes
+// systemReserved only if that alone is too much. It sets no amount to zero, which would starve the processes in an enforced cgroup.
+func (ed editor) reserveCount(count int) []Action {
+	milliCPUs := func(reservation map[string]string) int64 {
+		amount, _ := quantity.Parse(reservation["cpu"]) // zero if it is not set
+		milli, _ := amount.MilliValue()
+		return milli
+	}
+	set := func(field string, milli int64) Action {
+		return ed.setText(field, quantity.New(milli, true /* milli */, quantity.DecimalSI).String())
+	}
+	total := int64(count) * 1000
+	kube, system := milliCPUs(ed.settings().KubeReserved), milliCPUs(ed.settings().SystemReserved)
+	switch {
+	case kube+system == total:
+		return nil
+	case system < total:
+		return []Action{set("kubeReserved.cpu", total-system)}
+	case kube < total:
+		return []Action{set("systemReserved.cpu", total-kube)}
+	}
+	return []Action{set("kubeReserved.cpu", total/2), set("systemReserved.cpu", total/2)}
+}
