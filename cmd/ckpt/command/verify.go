@@ -64,7 +64,7 @@ Exit codes: 0 good; 1 a problem was found; 2 wrong usage; 3 unknown.`,
   sudo ckpt verify --kubelet next
   sudo ckpt verify --set cpuManagerPolicy=static --set reservedSystemCPUs=0-3
   ckpt verify --root /host -o json
-  ckpt verify nodes.tar.gz`,
+  ckpt verify nodes/    # one archive from ckpt collect for each node`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			isText := o.output == string(report.Text)
 			verifyOnce := func() error { return o.run(cmd, args) }
