@@ -166,6 +166,10 @@ func runNode(dir, own, name, number, kubelet, hardware string) error {
 	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_SHARED, ""); err != nil {
 		return err
 	}
+	// Mount skips a directory that this machine lacks. Without containerd's configuration, ckpt cannot see that the network is down.
+	if err := os.MkdirAll("/etc/containerd", 0o755); err != nil {
+		return err
+	}
 	if err := errors.Join(machine.Mount(own, "/var/lib", "/var/log", "/etc/systemd/system", "/etc/containerd"), syscall.Mount("tmpfs", "/run", "tmpfs", 0, "")); err != nil {
 		return err
 	}

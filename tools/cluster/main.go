@@ -130,7 +130,7 @@
 //
 // Each node has its own processes, network, control groups, /run, /var/lib and
 // /var/log. It has no systemd: this program stands in for systemctl. Nothing is
-// installed, and down leaves nothing but what was built.
+// installed, and down leaves only what was built, and the directory /etc/containerd.
 package main
 
 import (
