@@ -44,6 +44,15 @@ func (ch crossChecker) crossCheck() {
 	}
 }
 
+// ownSettings returns the node's settings without --set, for a comparison with its state files. If the installed kubelet cannot
+// read them, only a release that the user asks about stands in for it. Otherwise a gap could hide that the kubelet fails.
+func (ch crossChecker) ownSettings() config.Effective {
+	if own := ch.snap.AsInstalled(ch.snap.Configured); own.Release == ch.snap.Kubelet.Release {
+		return own
+	}
+	return ch.snap.AsAsked(ch.snap.Configured)
+}
+
 // checkRelease adds a gap if the node's kubelet is older or newer than all releases that ckpt can simulate. It adds none if
 // the caller has asked for particular releases, since those are then simulated instead.
 func (ch crossChecker) checkRelease() {
@@ -92,7 +101,7 @@ func (ch crossChecker) missingSetting() string {
 	// A damaged file may have had any policy.
 	hadStaticCPU := staticCPUState(ch.snap) != nil || ch.snap.IsBroken(startup.CPUManagerState)
 	hadStaticMemory := recordedMemoryPolicy(ch.snap) == config.MemoryPolicyStatic || ch.snap.IsBroken(startup.MemoryManagerState)
-	cfg := ch.snap.AsAsked(ch.snap.Configured)
+	cfg := ch.ownSettings()
 	// A kubelet does not start with a static policy unless something is reserved, so the reservation must have been set too.
 	reservesNoCPU := cfg.ReservedSystemCPUs == "" && cfg.KubeReserved["cpu"] == "" && cfg.SystemReserved["cpu"] == ""
 	switch {

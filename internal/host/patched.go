@@ -67,7 +67,7 @@ func (ch crossChecker) checkVendorPolicies() {
 	if isUpstream := version != "" && !launch.IsVendorBuild(version); isUpstream || ch.opts.isReleaseNamed() {
 		return
 	}
-	cfg := ch.snap.AsAsked(ch.snap.Configured)
+	cfg := ch.ownSettings()
 	for _, manager := range []struct {
 		file, policy string
 		upstream     []string

@@ -142,8 +142,9 @@ func TestSettingsAreReadBesideARemovedFlag(t *testing.T) {
 		"Bottlerocket, maxPods":        {pinned(onBottlerocket), "1.36", "--set maxPods=58", exitUndecided, "derived from max-pods"},
 		"Bottlerocket, reserved CPUs": {pinned(withoutState, withReservedCgroup, onBottlerocket), "1.36",
 			"--set reservedSystemCPUs=0-1", exitUndecided, "reserved cgroups"},
-		"upgrade":                 {pinned(), "1.36", "--kubelet next", exitBad, "--containerd"},
-		"upgrade of Bottlerocket": {pinned(onBottlerocket), "1.36", "--kubelet next --set maxPods=58", exitBad, "--containerd"},
+		"Bottlerocket, two releases": {pinned(onBottlerocket), "1.36", "--kubelet current,next --set maxPods=58", exitBad, "--containerd"},
+		"upgrade":                    {pinned(), "1.36", "--kubelet next", exitBad, "--containerd"},
+		"upgrade of Bottlerocket":    {pinned(onBottlerocket), "1.36", "--kubelet next --set maxPods=58", exitBad, "--containerd"},
 	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -177,4 +178,13 @@ func TestFormerReservedCPUsBesideANewGate(t *testing.T) {
 	n.Release = "1.38"
 	writeWithArgs(n, dir, "--feature-gates=AllocatorPoolBufferCap=true")
 	says(t, "verify --root "+dir, exitBad, `reservedSystemCPUs: "0-1"`)
+}
+
+// The state files show what the installed kubelet had, even if the release that is asked about cannot read the settings.
+func TestVendorsPolicyIsNoticedBeforeAnUpgrade(t *testing.T) {
+	n, dir := launched(t, nil), t.TempDir()
+	n.Others["usr/bin/kubelet"], n.Config["cpuManagerPolicy"] = "\x00v1.36.2-vendor.1\x00", "dynamic"
+	n.EditCPUState(func(st *kubelet.CPUState) { st.PolicyName = "dynamic" })
+	writeWithArgs(n, dir, "--containerd=/run/containerd/containerd.sock")
+	says(t, "verify --kubelet next --root "+dir, exitUndecided, "records it too")
 }

@@ -76,8 +76,13 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 		planned := len(o.Settings) > 0 || isOtherRelease(snap, start.Release)
 		s := &Scenario{Node: atStart, Start: start, Find: find, Options: o, Planned: planned,
 			undeleted: snap, mismatched: len(r.Mismatches) > 0}
+		hasDerivationGap := len(atStart.Gaps) > len(snap.Gaps)
+		if hasDerivationGap && s.settings().Unreadable { // the gap is only for the other releases, which can read the settings
+			s.Node = withoutDeletedFiles(snap, false /* isReconfigured */)
+			starts[i] = s.simulateStart().Start
+		}
 		if asksToReconfigureTalos(snap, o, start.Release) {
-			s.Node = withoutDeletedFiles(atStart, true /* isReconfigured */)
+			s.Node = withoutDeletedFiles(s.Node, true /* isReconfigured */)
 			starts[i] = s.simulateStart().Start // never nil, because the simulation above has succeeded
 		}
 		r.Answers = append(r.Answers, qualifiedAnswerFor(s))

@@ -13,6 +13,9 @@ import (
 // affects such a computation, the resulting configuration is unknown, and the result is a copy of snap with a gap that
 // says so. Otherwise it is snap itself.
 func withDerivedSettingsGap(snap *node.Snapshot, o Options) *node.Snapshot {
+	if snap.Settings().Unreadable { // the kubelet fails, whatever the distribution derives
+		return snap
+	}
 	var g *gap.Gap
 	switch snap.Distribution {
 	case "Talos":
@@ -35,7 +38,7 @@ func talosDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 	before, after := snap.AsInstalled(snap.Configured), snap.Settings()
 	setsWholeMap := slices.ContainsFunc(o.Settings, func(s string) bool { return strings.HasPrefix(s, "systemReserved=") })
 	setsKey := slices.ContainsFunc(o.Settings, func(s string) bool { return strings.HasPrefix(s, "systemReserved.") })
-	emptied := len(before.SystemReserved) > 0 && len(after.SystemReserved) == 0 && !after.Unreadable
+	emptied := len(before.SystemReserved) > 0 && len(after.SystemReserved) == 0
 	setsOnlyPart := setsKey && !setsWholeMap
 	if !setsOnlyPart && !emptied {
 		return nil
@@ -51,7 +54,6 @@ func bottlerocketDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 	before, after := snap.AsInstalled(snap.Configured), snap.Settings()
 	hadReservedCPUs, hasReservedCPUs := before.ReservedSystemCPUs != "", after.ReservedSystemCPUs != ""
 	switch {
-	case before.Unreadable || after.Unreadable: // there are no values to compare
 	case hadReservedCPUs != hasReservedCPUs:
 		return &gap.Gap{Part: gap.Model, Err: errors.New("on Bottlerocket, adding or removing reserved-cpus also changes the reserved cgroups"),
 			Next: "drain the node, make the change, and run ckpt verify without --set; uncordon the node when the answer is good"}

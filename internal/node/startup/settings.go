@@ -73,11 +73,11 @@ func (in *Input) SettingsIn(release string) config.Effective {
 	return config.Resolve(in.Config, release, in.Gates)
 }
 
-// Settings returns what the kubelet runs with that the question is about. See [Input.AsAsked].
+// Settings returns the settings of the release that is asked about. See [Input.AsAsked].
 func (in *Input) Settings() config.Effective { return in.AsAsked(in.Config) }
 
-// AsAsked returns c as the kubelet loads it that the question is about. Use it for a prediction that is not made for each
-// release. Of several releases, the newest one counts that can read c.
+// AsAsked returns c as the selected release loads it, or the installed release if none is selected. If there are several
+// candidates, it uses the newest that can read c. Use it for a prediction that is not made for each release.
 func (in *Input) AsAsked(c config.PerRelease) config.Effective {
 	asked := slices.DeleteFunc(Releases(), func(release string) bool { return !in.selects(release) })
 	if len(in.Releases) == 0 && in.Previous != "" {
