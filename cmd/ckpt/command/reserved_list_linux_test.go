@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 
@@ -79,7 +80,7 @@ func TestQuestionsAboutTheListAndTheCgroups(t *testing.T) {
 	const emptyBoth = "set kubeReservedCgroup: \"\"\n  then   in /var/lib/kubelet/config.yaml set systemReservedCgroup: \"\"\n"
 	n := newPodNode(t, podNeeds{pinned: true})
 	n.kubeletRuns = true
-	says(t, "verify --set kubeReservedCgroup=/runtime"+n.flags(), exitBad, "remove reservedSystemCPUs", "without the list 0-1")
+	says(t, "verify --set kubeReservedCgroup=/runtime"+n.flags(), exitBad, "remove reservedSystemCPUs", "give up the list 0-1")
 
 	n.Config["kubeReservedCgroup"], n.Config["systemReservedCgroup"] = "/runtime", "/system"
 	n.Config["reservedSystemCPUs"] = "6–7"
@@ -110,7 +111,7 @@ func TestEnforcedCgroupStaysAndTheListBecomesACount(t *testing.T) {
 			}
 			o := newOperator(n, nil)
 			o.inTree(false /* kubeletRuns */, func(dir string) {
-				says(t, "verify --root "+dir, exitBad, "without the list 11-13, the kubelet chooses the reserved CPUs itself")
+				says(t, "verify --root "+dir, exitBad, "give up the list 11-13. The kubelet then chooses the reserved CPUs itself")
 			})
 			said, _ := o.verify()
 			o.takeSteps(said)
@@ -129,4 +130,27 @@ func TestBottlerocketGetsNoEditOfItsCgroup(t *testing.T) {
 	onBottlerocket(n)
 	n.Write(dir)
 	saysNot(t, "verify --root "+dir, "Cgroup: ")
+}
+
+func TestCountLeavesAnAmountForAnEnforcedCgroup(t *testing.T) {
+	n := newPodNode(t, podNeeds{})
+	n.TurnOffMemoryManager()
+	n.EnforceKubeReserved("/kube.slice")
+	n.AddCgroup("/kube.slice", "cpuset", "cpu", "memory")
+	delete(n.Config, "kubeReserved")
+	n.Config["reservedSystemCPUs"], n.Config["systemReserved"] = "6-7", map[string]any{"cpu": "2"}
+	says(t, "verify"+n.flags(), exitBad, `under kubeReserved set cpu: "1"`, `under systemReserved set cpu: "1"`)
+	saysNot(t, "verify"+n.flags(), "set enforceNodeAllocatable")
+}
+
+func TestListIsGivenUpToSpareARunningPod(t *testing.T) {
+	n := newPodNode(t, podNeeds{pinned: true})
+	n.Config["reservedSystemCPUs"], n.Config["kubeReservedCgroup"] = "2-3", "/runtime"
+	n.Files[fakenode.CPUFile] = []byte{}
+	// Without another pod, nothing shows whether the reserved CPUs on which prod/db runs are the shared pool.
+	n.TurnOffMemoryManager()
+	n.Files[fakenode.MemoryFile] = n.Recorded("memory/1.29/created-at-start-None")
+	maps.DeleteFunc(n.Others, func(name, text string) bool { return strings.Contains(name+text, webUID[:8]) })
+	says(t, "verify"+n.flags(), exitBad, "give up the list 2-3")
+	saysNot(t, "verify"+n.flags(), "--allow-loss")
 }

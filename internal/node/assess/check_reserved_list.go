@@ -19,35 +19,50 @@ import (
 func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
 	var fields []string
 	var clearings []Action
-	isCgroupWanted := false
+	keepsCgroups := co.Node.Distribution == "Bottlerocket"                    // it has no setting for them
 	for _, cgroup := range slices.Backward(co.settings().ReservedCgroups()) { // kubeReservedCgroup first
 		fields = append(fields, cgroup.Field)
 		clearings = append(clearings, co.edit.clearCgroup(cgroup.Field))
-		isCgroupWanted = isCgroupWanted || len(cgroup.Enforcements) > 0 || co.asksAbout(cgroup.Field)
+		keepsCgroups = keepsCgroups || len(cgroup.Enforcements) > 0 || co.asksAbout(cgroup.Field)
 	}
 	headline := "reservedSystemCPUs cannot be combined with " + words.And(fields...)
 	listed, _ := cpulist.Parse(p.Was, machine.MaxCPUs) // empty if the list is malformed
-	if !isCgroupWanted && !hasImpossibleEdit(co.Node, clearings) {
-		note := "it is harmless to empty " + words.Plural(len(fields), "this field", "these fields") +
-			", because the kubelet uses a reserved cgroup only if enforceNodeAllocatable names its reservation"
-		corrections := []candidate{changing(clearings...).noting(note)}
-		if len(listed) == 0 {
-			const minReservedCPUs = 1
-			meant := cpulist.Set(plainPunctuation.Replace(p.Was))
-			for _, c := range co.edit.reservedCPUEdits(meant, minReservedCPUs) {
-				corrections = append(corrections, changing(slices.Concat(clearings, c.actions)...).noting(note))
-			}
-		}
-		return fault(headline, "", corrections...)
+	if keepsCgroups {
+		return fault(headline, "", co.replacementsOfList(listed)...)
 	}
 
-	remove := co.edit.remove(p.Field)
+	note := "it is harmless to empty " + words.Plural(len(fields), "this field", "these fields") +
+		", because enforceNodeAllocatable does not tell the kubelet to use a reserved cgroup"
+	corrections := []candidate{changing(clearings...).noting(note)}
 	if len(listed) == 0 {
-		return fault(headline, "", changing(remove).noting("without reservedSystemCPUs, the kubelet chooses the reserved CPUs itself"))
+		const minReservedCPUs = 1
+		meant := cpulist.Set(plainPunctuation.Replace(p.Was))
+		for _, c := range co.edit.reservedCPUEdits(meant, minReservedCPUs) {
+			corrections = append(corrections, changing(slices.Concat(clearings, c.actions)...).noting(note))
+		}
 	}
-	note := "without the list " + listed.String() + ", the kubelet chooses the reserved CPUs itself, and may give a listed CPU to a pod"
+	if !co.asksAbout(p.Field) { // to give up the list is still better than a loss for a running pod
+		lastResort := co.replacementsOfList(listed)[0]
+		lastResort.concedes = true
+		corrections = append(corrections, lastResort)
+	}
+	return fault(headline, "", corrections...)
+}
+
+// replacementsOfList returns candidates that remove reservedSystemCPUs, which has the listed CPUs. The first one reserves
+// as many CPUs by their number.
+func (co corrector) replacementsOfList(listed cpulist.List) []candidate {
+	const consequence = "The kubelet then chooses the reserved CPUs itself"
+	remove := co.edit.remove("reservedSystemCPUs")
+	if len(listed) == 0 {
+		return []candidate{changing(remove).noting("these steps give up the list of CPUs. " + consequence)}
+	}
+	note := "these steps keep the cgroup, and give up the list " + listed.String() + ". " + consequence
+	if co.settings().StaticCPU() {
+		note += ", and may give a listed CPU to a pod"
+	}
 	asCount := append([]Action{remove}, co.edit.reserveCount(len(listed))...)
-	return fault(headline, "", changing(asCount...).noting(note), changing(remove).noting(note))
+	return []candidate{changing(asCount...).noting(note), changing(remove).noting(note)}
 }
 
 // k0sFixesCgroup are the releases of k0s that overwrite the kubeReservedCgroup of a worker profile.
@@ -83,12 +98,13 @@ func (ed editor) reserveCount(count int) []Action {
 	}
 	total := int64(count) * 1000
 	kube, system := milliCPUs(ed.settings().KubeReserved), milliCPUs(ed.settings().SystemReserved)
+	kubeNeedsAmount := slices.ContainsFunc(emptyReservations(ed.settings()), func(c config.ReservedCgroup) bool { return c.Reservation == "kubeReserved" })
 	switch {
-	case kube+system == total:
+	case kube+system == total && !kubeNeedsAmount:
 		return nil
 	case system < total:
 		return []Action{set("kubeReserved.cpu", total-system)}
-	case kube < total:
+	case kube < total && !kubeNeedsAmount:
 		return []Action{set("systemReserved.cpu", total-kube)}
 	}
 	return []Action{set("kubeReserved.cpu", total/2), set("systemReserved.cpu", total/2)}

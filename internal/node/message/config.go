@@ -51,7 +51,8 @@ var wrongReservationEntries = []Entry{{
 	Says:  "reservedSystemCPUs is set together with systemReservedCgroup or kubeReservedCgroup",
 	Cause: `the kubelet does not allow this combination. To keep the list of CPUs, set kubeReservedCgroup and systemReservedCgroup to "". ` +
 		"That is harmless unless enforceNodeAllocatable names kube-reserved or system-reserved. " +
-		"If it does, replace the list with a count in kubeReserved.cpu; the kubelet then chooses the reserved CPUs itself",
+		"If it does, remove the list, and let kubeReserved.cpu and systemReserved.cpu add up to as many CPUs. " +
+		"The kubelet then chooses the reserved CPUs itself",
 }, {
 	ID:    "bad-reservation",
 	Texts: []Text{BadReservation},
