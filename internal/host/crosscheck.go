@@ -45,7 +45,7 @@ func (ch crossChecker) crossCheck() {
 }
 
 // ownSettings returns the node's settings without --set, for a comparison with its state files. If the installed kubelet cannot
-// read them, only a release that the user asks about stands in for it. Otherwise a gap could hide that the kubelet fails.
+// read them, only a release that is simulated stands in for it. Otherwise a gap would hide that the installed kubelet fails.
 func (ch crossChecker) ownSettings() config.Effective {
 	if own := ch.snap.AsInstalled(ch.snap.Configured); own.Release == ch.snap.Kubelet.Release {
 		return own

@@ -154,3 +154,10 @@ func TestListIsGivenUpToSpareARunningPod(t *testing.T) {
 	says(t, "verify"+n.flags(), exitBad, "give up the list 2-3")
 	saysNot(t, "verify"+n.flags(), "--allow-loss")
 }
+
+func TestListThatIsTooLongIsShortened(t *testing.T) {
+	n := newPodNode(t, podNeeds{pinned: true})
+	n.Config["reservedSystemCPUs"], n.Config["kubeReservedCgroup"] = "0-1,4-15", "/runtime"
+	says(t, "verify"+n.flags(), exitBad, `set kubeReservedCgroup: ""`)
+	saysNot(t, "verify"+n.flags(), "give up the list")
+}

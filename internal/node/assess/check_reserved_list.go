@@ -28,10 +28,10 @@ func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
 	headline := "reservedSystemCPUs cannot be combined with " + words.And(fields...)
 	listed, _ := cpulist.Parse(p.Was, machine.MaxCPUs) // empty if the list is malformed
 	if keepsCgroups {
-		return fault(headline, "", co.replacementsOfList(listed)...)
+		return fault(headline, "", co.replacementsOfList(listed, "to keep the cgroup")...)
 	}
 
-	note := "it is harmless to empty " + words.Plural(len(fields), "this field", "these fields") +
+	note := "it is harmless to empty " + words.And(fields...) +
 		", because enforceNodeAllocatable does not tell the kubelet to use a reserved cgroup"
 	corrections := []candidate{changing(clearings...).noting(note)}
 	if len(listed) == 0 {
@@ -41,8 +41,9 @@ func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
 			corrections = append(corrections, changing(slices.Concat(clearings, c.actions)...).noting(note))
 		}
 	}
-	if !co.asksAbout(p.Field) { // to give up the list is still better than a loss for a running pod
-		lastResort := co.replacementsOfList(listed)[0]
+	// Without the CPU file, ckpt may not see that a pod has listed CPUs. The list can then keep ckpt fix from rebuilding its entry.
+	if co.Node.IntactCPUState() == nil && !co.asksAbout(p.Field) {
+		lastResort := co.replacementsOfList(listed, "to spare running pods")[0]
 		lastResort.concedes = true
 		corrections = append(corrections, lastResort)
 	}
@@ -50,14 +51,14 @@ func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
 }
 
 // replacementsOfList returns candidates that remove reservedSystemCPUs, which has the listed CPUs. The first one reserves
-// as many CPUs by their number.
-func (co corrector) replacementsOfList(listed cpulist.List) []candidate {
+// as many CPUs by their number. Their note begins with purpose.
+func (co corrector) replacementsOfList(listed cpulist.List, purpose string) []candidate {
 	const consequence = "The kubelet then chooses the reserved CPUs itself"
 	remove := co.edit.remove("reservedSystemCPUs")
 	if len(listed) == 0 {
-		return []candidate{changing(remove).noting("these steps give up the list of CPUs. " + consequence)}
+		return []candidate{changing(remove).noting(purpose + ", these steps give up the list of CPUs. " + consequence)}
 	}
-	note := "these steps keep the cgroup, and give up the list " + listed.String() + ". " + consequence
+	note := purpose + ", these steps give up the list " + listed.String() + ". " + consequence
 	if co.settings().StaticCPU() {
 		note += ", and may give a listed CPU to a pod"
 	}

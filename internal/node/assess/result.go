@@ -77,7 +77,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 		s := &Scenario{Node: atStart, Start: start, Find: find, Options: o, Planned: planned,
 			undeleted: snap, mismatched: len(r.Mismatches) > 0}
 		hasDerivationGap := len(atStart.Gaps) > len(snap.Gaps)
-		if hasDerivationGap && s.settings().Unreadable { // the gap is only for the other releases, which can read the settings
+		if hasDerivationGap && s.settings().Unreadable { // this release fails, whatever the distribution derives
 			s.Node = withoutDeletedFiles(snap, false /* isReconfigured */)
 			starts[i] = s.simulateStart().Start
 		}

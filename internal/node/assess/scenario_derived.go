@@ -13,7 +13,7 @@ import (
 // affects such a computation, the resulting configuration is unknown, and the result is a copy of snap with a gap that
 // says so. Otherwise it is snap itself.
 func withDerivedSettingsGap(snap *node.Snapshot, o Options) *node.Snapshot {
-	if snap.Settings().Unreadable { // the kubelet fails, whatever the distribution derives
+	if snap.Settings().Unreadable { // no release that is asked about gets far enough to use a derived setting
 		return snap
 	}
 	var g *gap.Gap
