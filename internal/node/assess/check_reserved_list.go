@@ -22,7 +22,7 @@ func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
 	keepsCgroups := co.Node.Distribution == "Bottlerocket"                    // it has no setting for them
 	for _, cgroup := range slices.Backward(co.settings().ReservedCgroups()) { // kubeReservedCgroup first
 		fields = append(fields, cgroup.Field)
-		clearings = append(clearings, co.edit.clearCgroup(cgroup.Field))
+		clearings = append(clearings, co.clearCgroup(cgroup.Field))
 		keepsCgroups = keepsCgroups || len(cgroup.Enforcements) > 0 || co.asksAbout(cgroup.Field)
 	}
 	headline := "reservedSystemCPUs cannot be combined with " + words.And(fields...)
@@ -62,7 +62,7 @@ func (co corrector) replacementsOfList(listed cpulist.List, purpose string) []ca
 	if co.settings().StaticCPU() {
 		note += ", and may give a listed CPU to a pod"
 	}
-	asCount := append([]Action{remove}, co.edit.reserveCount(len(listed))...)
+	asCount := append([]Action{remove}, co.reserveCount(len(listed))...)
 	return []candidate{changing(asCount...).noting(note), changing(remove).noting(note)}
 }
 
@@ -71,13 +71,13 @@ var k0sFixesCgroup = kubelet.Span{To: "1.31"}
 
 // clearCgroup returns the action that sets kubeReservedCgroup or systemReservedCgroup to "". To remove the field would not be
 // enough, because another file or the distribution may then supply a value.
-func (ed editor) clearCgroup(field string) Action {
+func (co corrector) clearCgroup(field string) Action {
 	const empty = `""`
-	isOldK0s := ed.Node.Distribution == "k0s" && k0sFixesCgroup.Has(ed.Start.Release)
+	isOldK0s := co.Node.Distribution == "k0s" && k0sFixesCgroup.Has(co.Start.Release)
 	if !isOldK0s || field != "kubeReservedCgroup" {
-		return ed.set(field, empty)
+		return co.edit.set(field, empty)
 	}
-	a := ed.setAt(config.Place{Flag: config.FlagFor(field)}, field, empty)
+	a := co.edit.setAt(config.Place{Flag: config.FlagFor(field)}, field, empty)
 	a.Text = "in " + cmp.Or(a.File, "the unit of k0s") + " set " + a.Flag + "= within --kubelet-extra-args, " +
 		"because this release of k0s ignores the field in a worker profile"
 	if a.File == "" { // ckpt adds a reload only for a file that it knows
@@ -88,18 +88,18 @@ func (ed editor) clearCgroup(field string) Action {
 
 // reserveCount returns the edits after which kubeReserved and systemReserved together reserve count CPUs. It changes
 // systemReserved only if that alone is too much. It sets no amount to zero, which would starve the processes in an enforced cgroup.
-func (ed editor) reserveCount(count int) []Action {
+func (co corrector) reserveCount(count int) []Action {
 	milliCPUs := func(reservation map[string]string) int64 {
 		amount, _ := quantity.Parse(reservation["cpu"]) // zero if it is not set
 		milli, _ := amount.MilliValue()
 		return milli
 	}
 	set := func(field string, milli int64) Action {
-		return ed.setText(field, quantity.New(milli, true /* milli */, quantity.DecimalSI).String())
+		return co.edit.setText(field, quantity.New(milli, true /* milli */, quantity.DecimalSI).String())
 	}
 	total := int64(count) * 1000
-	kube, system := milliCPUs(ed.settings().KubeReserved), milliCPUs(ed.settings().SystemReserved)
-	kubeNeedsAmount := slices.ContainsFunc(emptyReservations(ed.settings()), func(c config.ReservedCgroup) bool { return c.Reservation == "kubeReserved" })
+	kube, system := milliCPUs(co.settings().KubeReserved), milliCPUs(co.settings().SystemReserved)
+	kubeNeedsAmount := slices.ContainsFunc(emptyReservations(co.settings()), func(c config.ReservedCgroup) bool { return c.Reservation == "kubeReserved" })
 	switch {
 	case kube+system == total && !kubeNeedsAmount:
 		return nil
