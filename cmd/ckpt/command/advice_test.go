@@ -60,7 +60,7 @@ func TestAdvice(t *testing.T) {
 		{fakenode.Situation{Title: "whole cores", Make: func(n *fakenode.Node) { n.SMT, n.Config["reservedSystemCPUs"] = true, "1-3,14-15" }},
 			exitBad, `set reservedSystemCPUs: "14-15"`},
 		{fakenode.Situation{Title: "list of CPUs beside a cgroup", Make: func(n *fakenode.Node) { n.Config["kubeReservedCgroup"] = "/kube" }},
-			exitBad, "remove reservedSystemCPUs\n  then   in /var/lib/kubelet/config.yaml under kubeReserved set cpu: \"2\"\n"},
+			exitBad, `in /var/lib/kubelet/config.yaml set kubeReservedCgroup: ""`},
 		{fakenode.Situation{Title: "Bottlerocket's name", Make: func(n *fakenode.Node) {
 			n.Config["cpuManagerPolicy"] = "none"
 			generatedConfig("etc/kubernetes/kubelet/config", "etc/os-release", "ID=bottlerocket\n")(n)
