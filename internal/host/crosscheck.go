@@ -44,10 +44,10 @@ func (ch crossChecker) crossCheck() {
 	}
 }
 
-// ownSettings returns the node's settings without --set, for a comparison with its state files. If the installed kubelet cannot
-// read them, only a release that is simulated stands in for it. Otherwise a gap would hide that the installed kubelet fails.
+// ownSettings is like [node.Snapshot.InstalledSettings], but falls back only on a release that is simulated. If the installed
+// kubelet is simulated alone and refuses a flag, the result is Unreadable. No gap then hides that failure.
 func (ch crossChecker) ownSettings() config.Effective {
-	if own := ch.snap.AsInstalled(ch.snap.Configured); own.Release == ch.snap.Kubelet.Release {
+	if own := ch.snap.InstalledSettings(); own.Release == ch.snap.Kubelet.Release {
 		return own
 	}
 	return ch.snap.AsAsked(ch.snap.Configured)
@@ -73,7 +73,7 @@ func (ch crossChecker) checkRelease() {
 // Windows has.
 func (ch crossChecker) checkWindows() {
 	const policy = config.MemoryPolicyBestEffort
-	if ch.snap.AsInstalled(ch.snap.Configured).MemoryManagerPolicy == policy && recordedMemoryPolicy(ch.snap) == policy {
+	if ch.snap.InstalledSettings().MemoryManagerPolicy == policy && recordedMemoryPolicy(ch.snap) == policy {
 		ch.snap.Gaps.Add(gap.Model, "", errWindows)
 	}
 }

@@ -75,7 +75,7 @@ func (r *reader) readRunning(ctx context.Context) {
 			r.snap.FormerCPUs = r.snap.FindFormerCPUs()
 		}
 		// An empty or invalid period gives zero, which stands for the kubelet's default.
-		r.snap.Running.ReconcilePeriod, _ = time.ParseDuration(r.snap.AsInstalled(r.snap.Configured).CPUManagerReconcilePeriod)
+		r.snap.Running.ReconcilePeriod, _ = time.ParseDuration(r.snap.InstalledSettings().CPUManagerReconcilePeriod)
 	}
 }
 
@@ -122,7 +122,7 @@ func (r runningReader) isWorthRepeating(observed running.Observation) bool {
 // mayUseStaticPolicy reports whether a static CPU or memory policy may matter for this node. That is so if the simulated
 // configuration has such a policy, if the node has used one so far, or if the configuration is not known.
 func mayUseStaticPolicy(snap *node.Snapshot) bool {
-	simulated, own := snap.Settings(), snap.AsInstalled(snap.Configured) // with and without --set
+	simulated, own := snap.Settings(), snap.InstalledSettings() // with and without --set
 	willBeStatic := simulated.StaticCPU() || simulated.StaticMemory()
 	configIsUnknown := simulated.Unreadable || snap.Gaps.Has(gap.Config)
 	if willBeStatic || configIsUnknown {

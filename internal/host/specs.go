@@ -32,7 +32,7 @@ func (r *reader) addStaticSpecs(evidence inventory.Evidence) {
 		return staticPodReader{r.snap, r.files, r.loggedPods}.readStaticPods(evidence)
 	})
 	r.snap.Specs.ManifestDir = static.Dir
-	if r.snap.AsInstalled(r.snap.Configured).Unreadable { // staticPodPath and staticPodURL are then unknown
+	if r.snap.InstalledSettings().Unreadable { // staticPodPath and staticPodURL are then unknown
 		r.snap.Specs.ManifestDir = inventory.DirUnknown
 	}
 	for _, stored := range usableSpecs(static.Specs) {

@@ -170,7 +170,7 @@ func configOutcome(snap *node.Snapshot) string {
 	if g := snap.Gaps.Find(gap.Config); g != nil {
 		return "unknown: " + g.Err.Error()
 	}
-	own := snap.AsInstalled(snap.Configured)
+	own := snap.InstalledSettings()
 	if own.Unreadable {
 		return "refused: " + own.Refusals[0].Faults[0].Reason
 	}

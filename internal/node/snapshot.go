@@ -205,6 +205,9 @@ func WithKubeletStopped(s *Snapshot) *Snapshot {
 	return &after
 }
 
+// InstalledSettings returns the node's settings without --set, as its installed kubelet loads them. See [startup.Input.AsInstalled].
+func (s *Snapshot) InstalledSettings() config.Effective { return s.AsInstalled(s.Configured) }
+
 // HasOtherSettings reports whether the caller has replaced the node's own configuration, as with --config, by one that differs
 // in a setting that ckpt simulates.
 func (s *Snapshot) HasOtherSettings() bool {

@@ -216,7 +216,8 @@ func TestParseConfigNeedsOnlyOneReleaseThatDecodes(t *testing.T) {
 	if answers := start(t, q); !answers[0].Starts || answers[1].Starts {
 		t.Errorf("got %+v, want that only 1.37 starts, which ignores the new field", answers)
 	}
-	if _, err := ParseConfig([]byte(`{"cpuManagerPolicy": 1}`)); err == nil || !strings.HasPrefix(err.Error(), "kubelet configuration: json: ") {
-		t.Errorf("got %v, want the error of decoding", err)
+	const want = "kubelet configuration: json: cannot unmarshal number into Go struct field KubeletConfiguration.cpuManagerPolicy of type string"
+	if _, err := ParseConfig([]byte(`{"cpuManagerPolicy": 1}`)); err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
 	}
 }

@@ -176,8 +176,10 @@ func TestFormerReservedCPUsBesideANewGate(t *testing.T) {
 	n, dir := newFakeNode(t), t.TempDir()
 	reservesTwo(n)
 	n.Release = "1.38"
+	writeWithArgs(n, dir, "--v=2")
+	_, withoutGate, _ := runCkpt("verify", "--root", dir)
 	writeWithArgs(n, dir, "--feature-gates=AllocatorPoolBufferCap=true")
-	says(t, "verify --root "+dir, exitBad, `reservedSystemCPUs: "0-1"`)
+	says(t, "verify --root "+dir, exitBad, `reservedSystemCPUs: "0-1"`, withoutGate)
 }
 
 // The state files show what the installed kubelet had, even if the release that is asked about cannot read the settings.

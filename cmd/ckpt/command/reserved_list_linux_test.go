@@ -147,15 +147,15 @@ func TestListIsGivenUpToSpareARunningPod(t *testing.T) {
 	n := newPodNode(t, podNeeds{pinned: true})
 	n.Config["reservedSystemCPUs"], n.Config["kubeReservedCgroup"] = "2-3", "/runtime"
 	n.Files[fakenode.CPUFile] = []byte{}
-	// Without another pod, nothing shows whether the reserved CPUs on which prod/db runs are the shared pool.
 	n.TurnOffMemoryManager()
 	n.Files[fakenode.MemoryFile] = n.Recorded("memory/1.29/created-at-start-None")
+	// Without another pod, nothing shows whether the reserved CPUs on which prod/db runs are the shared pool.
 	maps.DeleteFunc(n.Others, func(name, text string) bool { return strings.Contains(name+text, webUID[:8]) })
 	says(t, "verify"+n.flags(), exitBad, "give up the list 2-3")
 	saysNot(t, "verify"+n.flags(), "--allow-loss")
 }
 
-func TestListThatIsTooLongIsShortened(t *testing.T) {
+func TestListThatIsTooLongIsNotGivenUp(t *testing.T) {
 	n := newPodNode(t, podNeeds{pinned: true})
 	n.Config["reservedSystemCPUs"], n.Config["kubeReservedCgroup"] = "0-1,4-15", "/runtime"
 	says(t, "verify"+n.flags(), exitBad, `set kubeReservedCgroup: ""`)

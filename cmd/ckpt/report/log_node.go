@@ -47,7 +47,7 @@ func (f File) mayComeFromExtraArgs(m *logscan.Finding) bool {
 	}
 	// The two managers spell their policies differently, so one cannot be taken for the other.
 	n, policy := f.LogNode.result.Snapshot, m.Values["policy"]
-	own := n.AsInstalled(n.Configured)
+	own := n.InstalledSettings()
 	hasConfig := n.Source.Main != nil && !own.Unreadable
 	return n.LacksExtraArgs() && hasConfig && policy != own.CPUManagerPolicy && policy != own.MemoryManagerPolicy
 }

@@ -137,19 +137,28 @@ func (ed editor) strictlyReservedCPUs() cpuset.CPUSet {
 // the lowered amount, and the third reserves at most one CPU. A candidate that would reserve nothing is left out.
 func (ed editor) smallerReservations(excessCPUs int) (all []candidate) {
 	const oneCPU = 1000 // all amounts are in thousandths of a CPU
-	const milliScale, inThousandths = -3, true
 	field, amount := ed.largestReservation("cpu")
-	parsed, _ := quantity.Parse(amount) // zero if it is not set
-	current, _ := parsed.Scaled(milliScale)
-	lowered := current - int64(excessCPUs)*oneCPU
+	lowered := milliCPUsOf(amount) - int64(excessCPUs)*oneCPU
 	halved := lowered / 2
 	halved -= halved % oneCPU // round down to whole CPUs
 	atMostOne := min(lowered, oneCPU)
 	for _, milliCPUs := range slices.Compact([]int64{lowered, halved, atMostOne}) {
 		if milliCPUs > 0 {
-			value := quantity.New(milliCPUs, inThousandths, quantity.DecimalSI).String()
-			all = append(all, changing(ed.setText(field, value)))
+			all = append(all, changing(ed.setMilliCPUs(field, milliCPUs)))
 		}
 	}
 	return all
+}
+
+// milliCPUsOf returns an amount such as "500m" in thousandths of a CPU. It returns 0 if the amount is empty or malformed.
+func milliCPUsOf(amount string) int64 {
+	parsed, _ := quantity.Parse(amount)
+	milliCPUs, _ := parsed.MilliValue()
+	return milliCPUs
+}
+
+// setMilliCPUs returns the action that sets a field such as kubeReserved.cpu to so many thousandths of a CPU.
+func (ed editor) setMilliCPUs(field string, milliCPUs int64) Action {
+	const inThousandths = true
+	return ed.setText(field, quantity.New(milliCPUs, inThousandths, quantity.DecimalSI).String())
 }

@@ -51,8 +51,7 @@ func (co corrector) correctionsForValue(p problem.Problem) (all []candidate) {
 		return co.validMemoryReservations()
 	}
 	if p.Field == "reservedSystemCPUs" {
-		meant := cpulist.Set(plainPunctuation.Replace(p.Was))
-		return co.initialCPUReservations(meant)
+		return co.initialCPUReservations(intendedCPUs(p.Was))
 	}
 	if p.Field == numaLimitField {
 		all = append(all, co.fittingNUMALimit())
@@ -173,6 +172,12 @@ func (co corrector) overcommitment(resource, reserved, capacity string) configFa
 // plainPunctuation undoes what a word processor or a web page does to a list of CPUs.
 var plainPunctuation = strings.NewReplacer("“", "", "”", "", "‘", "", "’", "", "–", "-")
 
+// intendedCPUs returns the CPUs that a malformed list probably stands for. The result is empty if ckpt cannot tell.
+func intendedCPUs(list string) cpuset.CPUSet { return cpulist.Set(plainPunctuation.Replace(list)) }
+
+// minReservedCPUs is the smallest reservation that the static policy accepts.
+const minReservedCPUs = 1
+
 // initialCPUReservations returns the edits that reserve CPUs for a static policy that has no valid reservation. meant
 // are the CPUs that the operator probably wanted to reserve, and may be empty. With a reserved cgroup the kubelet
 // refuses reservedSystemCPUs, so the only edit then sets kubeReserved.cpu.
@@ -180,7 +185,6 @@ func (co corrector) initialCPUReservations(meant cpuset.CPUSet) []candidate {
 	if co.hasReservedCgroup() {
 		return []candidate{changing(co.edit.setText("kubeReserved.cpu", "1"))}
 	}
-	const minReservedCPUs = 1
 	return co.edit.reservedCPUEdits(meant, minReservedCPUs)
 }
 

@@ -9,7 +9,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
-	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -19,7 +18,8 @@ import (
 func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
 	var fields []string
 	var clearings []Action
-	keepsCgroups := co.Node.Distribution == "Bottlerocket"                    // it has no setting for them
+	// Bottlerocket has no setting for the cgroups.
+	keepsCgroups := co.Node.Distribution == "Bottlerocket"
 	for _, cgroup := range slices.Backward(co.settings().ReservedCgroups()) { // kubeReservedCgroup first
 		fields = append(fields, cgroup.Field)
 		clearings = append(clearings, co.clearCgroup(cgroup.Field))
@@ -35,13 +35,12 @@ func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
 		", because enforceNodeAllocatable does not tell the kubelet to use a reserved cgroup"
 	corrections := []candidate{changing(clearings...).noting(note)}
 	if len(listed) == 0 {
-		const minReservedCPUs = 1
-		meant := cpulist.Set(plainPunctuation.Replace(p.Was))
-		for _, c := range co.edit.reservedCPUEdits(meant, minReservedCPUs) {
+		for _, c := range co.edit.reservedCPUEdits(intendedCPUs(p.Was), minReservedCPUs) {
 			corrections = append(corrections, changing(slices.Concat(clearings, c.actions)...).noting(note))
 		}
 	}
-	// Without the CPU file, ckpt may not see that a pod has listed CPUs. The list can then keep ckpt fix from rebuilding its entry.
+	// If the CPU file is lost, ckpt fix may be unable to rebuild the entry of a pod that runs on reserved CPUs. Giving up the list
+	// can then avoid a loss.
 	if co.Node.IntactCPUState() == nil && !co.asksAbout(p.Field) {
 		lastResort := co.replacementsOfList(listed, "to spare running pods")[0]
 		lastResort.concedes = true
@@ -50,8 +49,8 @@ func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
 	return fault(headline, "", corrections...)
 }
 
-// replacementsOfList returns candidates that remove reservedSystemCPUs, which has the listed CPUs. The first one reserves
-// as many CPUs by their number. Their note begins with purpose.
+// replacementsOfList returns candidates that remove reservedSystemCPUs, whose value is listed. The preferred candidate also
+// reserves the same number of CPUs in another way. purpose begins the note for the operator.
 func (co corrector) replacementsOfList(listed cpulist.List, purpose string) []candidate {
 	const consequence = "The kubelet then chooses the reserved CPUs itself"
 	remove := co.edit.remove("reservedSystemCPUs")
@@ -66,14 +65,14 @@ func (co corrector) replacementsOfList(listed cpulist.List, purpose string) []ca
 	return []candidate{changing(asCount...).noting(note), changing(remove).noting(note)}
 }
 
-// k0sFixesCgroup are the releases of k0s that overwrite the kubeReservedCgroup of a worker profile.
-var k0sFixesCgroup = kubelet.Span{To: "1.31"}
+// k0sOverwritesCgroup are the releases of k0s that overwrite the kubeReservedCgroup of a worker profile.
+var k0sOverwritesCgroup = kubelet.Span{To: "1.31"}
 
-// clearCgroup returns the action that sets kubeReservedCgroup or systemReservedCgroup to "". To remove the field would not be
+// clearCgroup returns the action that sets kubeReservedCgroup or systemReservedCgroup to "". Removing the field is not
 // enough, because another file or the distribution may then supply a value.
 func (co corrector) clearCgroup(field string) Action {
 	const empty = `""`
-	isOldK0s := co.Node.Distribution == "k0s" && k0sFixesCgroup.Has(co.Start.Release)
+	isOldK0s := co.Node.Distribution == "k0s" && k0sOverwritesCgroup.Has(co.Start.Release)
 	if !isOldK0s || field != "kubeReservedCgroup" {
 		return co.edit.set(field, empty)
 	}
@@ -87,26 +86,19 @@ func (co corrector) clearCgroup(field string) Action {
 }
 
 // reserveCount returns the edits after which kubeReserved and systemReserved together reserve count CPUs. It changes
-// systemReserved only if that alone is too much. It sets no amount to zero, which would starve the processes in an enforced cgroup.
+// systemReserved only if that alone is too much. It never sets an amount to zero, because that would starve an enforced cgroup.
 func (co corrector) reserveCount(count int) []Action {
-	milliCPUs := func(reservation map[string]string) int64 {
-		amount, _ := quantity.Parse(reservation["cpu"]) // zero if it is not set
-		milli, _ := amount.MilliValue()
-		return milli
-	}
-	set := func(field string, milli int64) Action {
-		return co.edit.setText(field, quantity.New(milli, true /* milli */, quantity.DecimalSI).String())
-	}
+	settings := co.settings()
 	total := int64(count) * 1000
-	kube, system := milliCPUs(co.settings().KubeReserved), milliCPUs(co.settings().SystemReserved)
-	kubeNeedsAmount := slices.ContainsFunc(emptyReservations(co.settings()), func(c config.ReservedCgroup) bool { return c.Reservation == "kubeReserved" })
+	kube, system := milliCPUsOf(settings.KubeReserved["cpu"]), milliCPUsOf(settings.SystemReserved["cpu"])
+	kubeNeedsAmount := slices.ContainsFunc(emptyReservations(settings), func(c config.ReservedCgroup) bool { return c.Reservation == "kubeReserved" })
 	switch {
 	case kube+system == total && !kubeNeedsAmount:
 		return nil
 	case system < total:
-		return []Action{set("kubeReserved.cpu", total-system)}
+		return []Action{co.edit.setMilliCPUs("kubeReserved.cpu", total-system)}
 	case kube < total && !kubeNeedsAmount:
-		return []Action{set("systemReserved.cpu", total-kube)}
+		return []Action{co.edit.setMilliCPUs("systemReserved.cpu", total-kube)}
 	}
-	return []Action{set("kubeReserved.cpu", total/2), set("systemReserved.cpu", total/2)}
+	return []Action{co.edit.setMilliCPUs("kubeReserved.cpu", total/2), co.edit.setMilliCPUs("systemReserved.cpu", total/2)}
 }

@@ -13,9 +13,6 @@ import (
 // affects such a computation, the resulting configuration is unknown, and the result is a copy of snap with a gap that
 // says so. Otherwise it is snap itself.
 func withDerivedSettingsGap(snap *node.Snapshot, o Options) *node.Snapshot {
-	if snap.Settings().Unreadable { // no release that is asked about gets far enough to use a derived setting
-		return snap
-	}
 	var g *gap.Gap
 	switch snap.Distribution {
 	case "Talos":
@@ -23,7 +20,7 @@ func withDerivedSettingsGap(snap *node.Snapshot, o Options) *node.Snapshot {
 	case "Bottlerocket":
 		g = bottlerocketDerivationGap(snap, o)
 	}
-	if g == nil {
+	if g == nil || snap.Settings().Unreadable { // a kubelet that cannot read its settings fails in any case
 		return snap
 	}
 	withGap := *snap
@@ -35,7 +32,7 @@ func withDerivedSettingsGap(snap *node.Snapshot, o Options) *node.Snapshot {
 // nil. Talos fills in its defaults only while no key is set, and the generated file does not show whether the present
 // values are those defaults or the operator's.
 func talosDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
-	before, after := snap.AsInstalled(snap.Configured), snap.Settings()
+	before, after := snap.InstalledSettings(), snap.Settings()
 	setsWholeMap := slices.ContainsFunc(o.Settings, func(s string) bool { return strings.HasPrefix(s, "systemReserved=") })
 	setsKey := slices.ContainsFunc(o.Settings, func(s string) bool { return strings.HasPrefix(s, "systemReserved.") })
 	emptied := len(before.SystemReserved) > 0 && len(after.SystemReserved) == 0
@@ -51,7 +48,7 @@ func talosDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 // the resulting configuration is unknown. That is so if the changes add or remove reservedSystemCPUs, or change maxPods
 // without also setting kubeReserved.memory. Otherwise it returns nil.
 func bottlerocketDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
-	before, after := snap.AsInstalled(snap.Configured), snap.Settings()
+	before, after := snap.InstalledSettings(), snap.Settings()
 	hadReservedCPUs, hasReservedCPUs := before.ReservedSystemCPUs != "", after.ReservedSystemCPUs != ""
 	switch {
 	case hadReservedCPUs != hasReservedCPUs:

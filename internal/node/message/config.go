@@ -51,7 +51,7 @@ var wrongReservationEntries = []Entry{{
 	Says:  "reservedSystemCPUs is set together with systemReservedCgroup or kubeReservedCgroup",
 	Cause: `the kubelet does not allow this combination. To keep the list of CPUs, set kubeReservedCgroup and systemReservedCgroup to "". ` +
 		"That is harmless unless enforceNodeAllocatable names kube-reserved or system-reserved. " +
-		"If it does, remove the list, and let kubeReserved.cpu and systemReserved.cpu add up to as many CPUs. " +
+		"If it does, remove the list, and reserve the same number of CPUs with kubeReserved.cpu and systemReserved.cpu together. " +
 		"The kubelet then chooses the reserved CPUs itself",
 }, {
 	ID:    "bad-reservation",

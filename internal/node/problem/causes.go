@@ -249,7 +249,7 @@ func (f *finder) addUnexpectedCPUDetails(p *Problem, unexpected cpulist.List) {
 // release that accepts the file has presumably written it.
 func (f *finder) reservedByOtherRelease() string {
 	in := *f.input
-	// The other releases get only the CPU manager's settings. They may refuse a flag or gate that the node did not have then.
+	// The other releases get only the CPU manager's settings, so that an unrelated flag or gate cannot rule them out.
 	own := in.Settings()
 	in.Config = config.OfFields(config.Config{CPUManagerPolicy: own.CPUManagerPolicy, CPUManagerPolicyOptions: own.CPUManagerPolicyOptions,
 		KubeReserved: own.KubeReserved, SystemReserved: own.SystemReserved, Reserved: own.Reserved, UngatedUncore: own.UngatedUncore})

@@ -141,7 +141,7 @@ func (r *recorded) input(release string) (startup.Input, error) {
 	if q.Machine, err = machine.Parse(r.Machine); err != nil {
 		return q, err
 	}
-	q.Config = config.Parse(r.Config) // what is wrong with it, the kubelets say as well
+	q.Config = config.Parse(r.Config)
 	return q, nil
 }
 

@@ -57,7 +57,12 @@ func TestBrokenConfigs(t *testing.T) {
 		`{"reservedMemory":[{"numaNode":99999999999}]}`:  wrong + "number 99999999999 into Go struct field MemoryReservation.reservedMemory.numaNode of type int32",
 		`{"featureGates":{"A":"x"}}`:                     wrong + "string into Go struct field KubeletConfiguration.featureGates of type bool",
 	} {
-		a := startOne(t, startup.Input{Releases: []string{"1.37"}, Config: config.Parse([]byte(doc))})
+		parsed := config.Parse([]byte(doc))
+		if newest := parsed.In(config.NewestRelease()); !newest.Unreadable || newest.Refusals[0].Lines[0] != want {
+			t.Errorf("%s: %+v, want %s", doc, newest.Refusals, want)
+			continue
+		}
+		a := startOne(t, startup.Input{Releases: []string{"1.37"}, Config: parsed})
 		if a.Starts || a.Stage != startup.StageConfig || a.Error != want {
 			t.Errorf("%s: %s %q, want %q", doc, a.Stage, a.Error, want)
 		}
