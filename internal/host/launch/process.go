@@ -30,6 +30,8 @@ type process struct {
 var (
 	// embedsKubelet matches the names of the processes that have a kubelet built in.
 	embedsKubelet = lazyregexp.New(`^(k3s-(server|agent)|kubelite|microshift)$`)
+	// supervisesKubelet matches the names of the processes that run a kubelet as their child, and restart it.
+	supervisesKubelet = lazyregexp.New(`^(k0s|rke2)$`)
 	// cgroupService finds the systemd service of a process in /proc/PID/cgroup. Its only group is the name of that service.
 	cgroupService = lazyregexp.New(`(?m)^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*/([^/\n]+\.service)$`)
 )
@@ -72,12 +74,29 @@ func readKubeletProcess(h Host, dir string) (p process, isKubelet bool) {
 	if p.belongsToOtherNode(h) {
 		return process{}, false
 	}
-	cgroup, _ := h.Read(dir + "/cgroup")
-	if m := cgroupService().FindSubmatch(cgroup); m != nil {
-		p.service = string(m[1])
-	}
+	p.service = p.readService(h)
 	p.inContainer = p.inOtherNamespace(h, "mnt") || p.hasOwnRoot(h)
 	return p, true
+}
+
+// readService returns the systemd service that runs p, or "" if there is none.
+//
+// A kubelet moves itself to the cgroup that kubeletCgroups names. On k0s, that is the cgroup of containerd.service. So if a
+// supervisor has started the kubelet, the supervisor's cgroup counts.
+func (p *process) readService(h Host) string {
+	dir := p.dir
+	const parentField = 4
+	if pid, known := p.readStatField(h, parentField); known {
+		parent := fmt.Sprint("/proc/", pid)
+		if name, _ := h.Read(parent + "/comm"); supervisesKubelet().Match(bytes.TrimSpace(name)) {
+			dir = parent
+		}
+	}
+	cgroup, _ := h.Read(dir + "/cgroup")
+	if m := cgroupService().FindSubmatch(cgroup); m != nil {
+		return string(m[1])
+	}
+	return ""
 }
 
 // hasOwnRoot reports whether the process has a root directory other than "/", as after chroot. It is false if that cannot be
@@ -233,17 +252,23 @@ func uptimeExceeds(h Host, d time.Duration) bool {
 // readStartAfterBoot returns how long after the boot the process p started, according to /proc/PID/stat. known is false if that
 // file cannot be read or is too short.
 func (p *process) readStartAfterBoot(h Host) (afterBoot time.Duration, known bool) {
+	const startField, clockTick = 22, 10 * time.Millisecond
+	ticks, known := p.readStatField(h, startField)
+	return time.Duration(ticks) * clockTick, known
+}
+
+// readStatField returns a numeric field of /proc/PID/stat, by its number in the manual page proc_pid_stat(5).
+func (p *process) readStatField(h Host, number int) (value int64, known bool) {
 	stat, _ := h.Read(p.dir + "/stat")
 	// The program's name is in parentheses and may contain spaces, so the fields are counted from behind it.
 	afterName := stat[bytes.LastIndexByte(stat, ')')+1:]
 	fields := strings.Fields(string(afterName))
-	// The start time is field 22 of the file, which has the index 19 behind the name. It is counted in clock ticks.
-	const startField, clockTick = 19, 10 * time.Millisecond
-	if len(fields) <= startField {
+	const firstAfterName = 3
+	if len(fields) <= number-firstAfterName {
 		return 0, false
 	}
-	ticks, _ := strconv.ParseInt(fields[startField], 10, 64)
-	return time.Duration(ticks) * clockTick, true
+	value, _ = strconv.ParseInt(fields[number-firstAfterName], 10, 64)
+	return value, true
 }
 
 // readBootTime returns when the node was booted, and reports whether /proc/stat shows that.
