@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -46,6 +47,7 @@ func (r *reader) readConfig(line config.Line) error {
 
 // readSource fills Snapshot.Source with the command line, and with the configuration file and drop-ins that it names.
 func (r *reader) readSource(line config.Line) {
+	r.snap.Vendor = launch.Patches(r.snap.Layout, cmp.Or(r.opts.Config, line.Config))
 	// For a question about one manager, the file may be only a part of a configuration, without kind and apiVersion.
 	simulatesOneManager := r.opts.Only != ""
 	r.snap.Source = config.Source{Line: line, Part: simulatesOneManager, Vendor: r.snap.Vendor, Installed: r.snap.Kubelet.Version}

@@ -92,6 +92,7 @@ func (r *reader) ownConfigPath() string { return config.NewLine(r.snap.Args.Stri
 //
 // If the user has given the kubelet's flags, nothing about its configuration is missing any more. If the user has only said
 // which configuration file to use, if any, that makes up for a systemd unit that was not found, but not for an unreadable file.
+// MicroShift's file also makes up for a unit that is not understood, because no flag of its kubelet matters.
 func (opts Options) fillsLaunchGap(g gap.Gap, origin node.Origin) bool {
 	if g.Part != gap.Config {
 		return false
@@ -101,7 +102,8 @@ func (opts Options) fillsLaunchGap(g gap.Gap, origin node.Origin) bool {
 	}
 	configGiven := opts.Config != "" || opts.NoConfig
 	onlyLacksService := origin == node.Presumed && g.Path == "" // no unit was found, and no particular file is to blame
-	return configGiven && onlyLacksService
+	isNotUnderstood := g.Next != ""
+	return (configGiven && onlyLacksService) || (isNotUnderstood && launch.IsMicroShiftConfig(opts.Config))
 }
 
 // findLaunch finds out how the node launches its kubelet, and returns that with possible secrets masked. It adds the path

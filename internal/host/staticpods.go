@@ -229,6 +229,9 @@ func (r staticPodReader) parseManifests(paths []string) (map[node.Pod][]staticMa
 		if err != nil { // the file was read, but is not a valid manifest, so dirState stays as it is
 			continue
 		}
+		if r.snap.Vendor.PartitionsWorkloads() {
+			spec.Partition(content.Bytes, r.snap.Kubelet.Version)
+		}
 		name := node.Pod{Namespace: spec.Namespace, Name: spec.Name + "-" + r.snap.Name} // the kubelet appends the node's name
 		if isValidPodName(name) {
 			found[name] = append(found[name], staticManifest{spec, content.Written})

@@ -19,7 +19,7 @@ type snap struct {
 // snaps are the known applications, by the name SNAP.APP that "snap run" is given.
 var snaps = map[string]*snap{
 	"microk8s.daemon-kubelite": {"MicroK8s", "kubelite", "current/args/kubelet", true},
-	"k8s.kubelet":              {"Canonical Kubernetes", "bin/kubelet", "common/args/kubelet", false},
+	"k8s.kubelet":              {canonical, "bin/kubelet", "common/args/kubelet", false},
 }
 
 // startsSnap reports whether c is "snap run" of a known application that starts a kubelet.

@@ -121,7 +121,7 @@ func storeLayout(v node.Layout) storedLayout {
 		FlagList:      v.FlagList,
 		Unused:        collections.MapSlice(v.Unused, func(u node.UnusedArgs) storedUnusedArgs { return storedUnusedArgs(u) }),
 		Omitted:       v.Omitted,
-		Vendor:        storedVendor(v.Vendor),
+		Vendor:        storeVendor(v.Vendor),
 		Process:       (*storedProcess)(v.Process),
 		RuntimeSocket: v.RuntimeSocket,
 		RuntimeDir:    v.RuntimeDir,
@@ -146,7 +146,7 @@ func loadLayout(s storedLayout) node.Layout {
 		FlagList:      s.FlagList,
 		Unused:        collections.MapSlice(s.Unused, func(u storedUnusedArgs) node.UnusedArgs { return node.UnusedArgs(u) }),
 		Omitted:       s.Omitted,
-		Vendor:        config.Vendor(s.Vendor),
+		Vendor:        loadVendor(s.Vendor),
 		Process:       (*node.Process)(s.Process),
 		RuntimeSocket: s.RuntimeSocket,
 		RuntimeDir:    s.RuntimeDir,
@@ -157,6 +157,15 @@ func loadLayout(s storedLayout) node.Layout {
 		GeneratedFrom: s.GeneratedFrom,
 		Kubeconfig:    s.Kubeconfig,
 	}
+}
+
+// storeVendor leaves out Labels, which follow from the name of the distribution.
+func storeVendor(v config.Vendor) storedVendor {
+	return storedVendor{Flags: v.Flags, Gates: v.Gates, AnyGate: v.AnyGate, Reserved: v.Reserved, UngatedUncore: v.UngatedUncore}
+}
+
+func loadVendor(s storedVendor) config.Vendor {
+	return config.Vendor{Flags: s.Flags, Gates: s.Gates, AnyGate: s.AnyGate, Reserved: s.Reserved, UngatedUncore: s.UngatedUncore}
 }
 
 // storeGap converts a gap to its stored form, which keeps only the text of its error.

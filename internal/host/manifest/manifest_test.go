@@ -25,7 +25,8 @@ var byMeaning = cmp.Options{
 
 // notStored are the fields that an archive does without, each with the reason.
 var notStored = map[string]string{
-	"Manifest.Facts.Pods.Transient": "it only asks for a second look at a live node",
+	"Manifest.Facts.Pods.Transient":              "it only asks for a second look at a live node",
+	"Manifest.Facts.Launch.Layout.Vendor.Labels": "it follows from the name of the distribution",
 }
 
 func init() {

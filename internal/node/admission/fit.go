@@ -115,7 +115,7 @@ func (k *Kubelet) resourceWithoutHealthyDevice(requests amounts) kubelet.Resourc
 func (k *Kubelet) checkDevicesKnown(requests amounts, free pool) error {
 	for _, name := range requests.sortedNames() {
 		_, hasPlugin := k.devices[name]
-		if !hasPlugin && inventory.IsExtended(name) {
+		if !hasPlugin && inventory.MayBeDevice(name) {
 			return doubtError{NoPlugin, fmt.Sprintf("no device plugin on this node has registered %s", name)}
 		}
 		nodesUnknown := hasPlugin && k.reported[string(name)] == nil

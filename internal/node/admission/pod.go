@@ -195,7 +195,7 @@ func (p *Pod) totalRequests() amounts {
 	return total
 }
 
-// NeedsDevices reports whether the pod requests an extended resource.
+// NeedsDevices reports whether the pod requests a resource that may be a device.
 func (p *Pod) NeedsDevices() bool {
-	return slices.ContainsFunc(p.totalRequests().sortedNames(), inventory.IsExtended)
+	return slices.ContainsFunc(p.totalRequests().sortedNames(), inventory.MayBeDevice)
 }

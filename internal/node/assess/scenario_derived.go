@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
@@ -19,6 +20,8 @@ func withDerivedSettingsGap(snap *node.Snapshot, o Options) *node.Snapshot {
 		g = talosDerivationGap(snap, o)
 	case "Bottlerocket":
 		g = bottlerocketDerivationGap(snap, o)
+	case "OpenShift":
+		g = openShiftDerivationGap(snap)
 	}
 	if g == nil || snap.Settings().Unreadable { // a kubelet that cannot read its settings fails in any case
 		return snap
@@ -59,4 +62,21 @@ func bottlerocketDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 			Next: "ask again with --set kubeReserved.memory=AMOUNT added, and set settings.kubernetes.kube-reserved.memory together with max-pods"}
 	}
 	return nil
+}
+
+// openShiftDropsCgroup are the releases, from OpenShift 4.22 on, that drop systemReservedCgroup and its enforcement if
+// reservedSystemCPUs is set.
+var openShiftDropsCgroup = kubelet.Span{From: "1.35"}
+
+// openShiftDerivationGap returns a gap if the --set changes add reservedSystemCPUs, and OpenShift then drops its reserved
+// cgroup. Otherwise it returns nil.
+func openShiftDerivationGap(snap *node.Snapshot) *gap.Gap {
+	before, after := snap.InstalledSettings(), snap.Settings()
+	addsList := before.ReservedSystemCPUs == "" && after.ReservedSystemCPUs != ""
+	isSetThroughOpenShift := snap.IsGenerated(snap.Source.Place("reservedSystemCPUs").File)
+	if !addsList || !isSetThroughOpenShift || after.SystemReservedCgroup == "" || !openShiftDropsCgroup.Has(after.Release) {
+		return nil
+	}
+	return &gap.Gap{Part: gap.Model, Err: errors.New("on OpenShift, adding reservedSystemCPUs also removes systemReservedCgroup and its enforcement"),
+		Next: "make the change in " + snap.GeneratedFrom + ", which drains and reboots every node of the pool; then run ckpt verify without --set"}
 }

@@ -111,7 +111,7 @@ func isWholeBlocks(s setting) bool { return int64(s.number())%idBlock == 0 }
 func isPreviousRelease(s setting) bool { return s.text() == previousRelease(s) }
 
 // hasReservedLabels reports whether --node-labels has a key that a kubelet may not set.
-func hasReservedLabels(s setting) bool { return reservedLabels(s) != nil }
+func hasReservedLabels(s setting) bool { return len(reservedLabels(s)) > 0 }
 
 // isFraction reports whether the value is greater than 0 and at most 1.
 func isFraction(s setting) bool { return s.number() > 0 && s.number() <= 1 }

@@ -39,6 +39,9 @@ type Config struct {
 	// Reserved and UngatedUncore are not configured. They are those patches of the [Vendor] that this release has.
 	Reserved      ReservedCPUs `json:"-"`
 	UngatedUncore bool         `json:"-"`
+	// vendorGate is a feature gate that the vendor has turned on by default, or "". vendorLabels is Vendor.Labels.
+	vendorGate   string
+	vendorLabels []string
 
 	// Refusals are the errors that stop the kubelet while it loads its configuration, in the order in which they occur.
 	// Unreadable is set if loading failed so early that the fields are unknown.

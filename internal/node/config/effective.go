@@ -50,7 +50,10 @@ func (e Effective) Gates() map[string]bool { return e.gates }
 func (e Effective) GateOn(gate string) bool { return e.GateOnIn(e.Release, gate) }
 
 // GateOnIn reports whether a feature gate would be on in another release with the same gates set.
-func (e Effective) GateOnIn(release, gate string) bool { return GateOn(release, gate, e.gates) }
+func (e Effective) GateOnIn(release, gate string) bool {
+	on, isDefault := gateValue(release, gate, e.gates)
+	return on || (isDefault && gate == e.vendorGate)
+}
 
 // IsLike reports whether two configurations of one release agree in all settings that ckpt simulates. A configuration that the
 // kubelet refuses is never like one that it accepts.

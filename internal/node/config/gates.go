@@ -12,16 +12,22 @@ import (
 // GateOn reports whether a feature gate is on in the kubelet of a release, given the gates that are configured. A gate
 // that the release lacks or has locked keeps its default.
 func GateOn(release, gate string, configured map[string]bool) bool {
+	on, _ := gateValue(release, gate, configured)
+	return on
+}
+
+// gateValue is like GateOn, and also reports whether the result is the gate's default.
+func gateValue(release, gate string, configured map[string]bool) (on, isDefault bool) {
 	state, exists := gateOf(release, gate)
 	if value, isSet := configured[gate]; isSet && exists && !state.locked {
-		return value
+		return value, false
 	}
 	// AllAlpha and AllBeta apply to every gate of their stage that is not set explicitly. No alpha or beta gate is locked.
 	stageSwitch := map[string]string{"alpha": "AllAlpha", "beta": "AllBeta"}[state.stage]
 	if value, isSet := configured[stageSwitch]; isSet && exists {
-		return value
+		return value, false
 	}
-	return state.on
+	return state.on, true
 }
 
 // gateFault is the kubelet's error for one feature gate.

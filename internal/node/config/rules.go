@@ -30,7 +30,7 @@ var rules = [...][]rule{
 	AtFlags: {
 		refuse("--node-labels", hasReservedLabels, badFlags+"unknown 'kubernetes.io' or 'k8s.io' labels specified with "+
 			"--node-labels: {labels}\n--node-labels in the 'kubernetes.io' namespace must begin with an allowed prefix ("+
-			strings.Join(kubeletNamespaces, ", ")+") or be in the specifically allowed set ("+strings.Join(kubeletLabels, ", ")+")"),
+			strings.Join(kubeletNamespaces, ", ")+") or be in the specifically allowed set ({allowedLabels})"),
 		oneOf("logging.format", noLogging+`logging.format: Invalid value: "{}": Unsupported log format`, "text json"),
 		refuse("logging.format", all(is("json"), gateOff("LoggingBetaOptions")),
 			noLogging+"logging.format: Forbidden: Log format json is disabled, see LoggingBetaOptions feature"),

@@ -272,6 +272,7 @@ func (s setting) expand(text, other string) string {
 		"{nanoseconds}", fmt.Sprint(int64(s.number())),
 		"{previous}", previousRelease(s),
 		"{labels}", fmt.Sprint(reservedLabels(s)),
+		"{allowedLabels}", strings.Join(sorted.Unique(slices.Concat(kubeletLabels, s.vendorLabels)), ", "),
 		"{cpuListError}", fmt.Sprint(cpuListError(s)),
 		"{logSizeError}", fmt.Sprint(logSizeError(s)),
 		"{signal}", signalWithoutGrace(s),
@@ -288,7 +289,8 @@ func previousRelease(s setting) string {
 
 // reservedLabels returns the keys in --node-labels that a kubelet may not set. It uses only the configuration of s, not its value.
 func reservedLabels(s setting) []string {
-	return Flag{Name: "node-labels", Value: s.labels}.ReservedLabels()
+	keys := Flag{Name: "node-labels", Value: s.labels}.ReservedLabels()
+	return slices.DeleteFunc(keys, func(key string) bool { return slices.Contains(s.vendorLabels, key) })
 }
 
 // ReservedLabels returns, for --node-labels, the keys that a kubelet may not set, sorted.

@@ -12,8 +12,10 @@ import (
 type Vendor struct {
 	// Flags and Gates are accepted in addition to those of the release.
 	Flags, Gates []string
-	// AnyGate is set if an unknown feature gate is only logged, as in OpenShift. It also turns off the check of
-	// --node-labels.
+	// Labels are keys of Kubernetes that --node-labels may have in addition to those of the release.
+	Labels []string
+	// AnyGate marks OpenShift's kubelet, which only logs an unknown feature gate. That kubelet also allows more labels, and has
+	// the gate NodeLogQuery on by default.
 	AnyGate  bool
 	Reserved ReservedCPUs
 	// UngatedUncore is set if the option prefer-align-cpus-by-uncorecache needs no feature gate.
@@ -26,15 +28,21 @@ var (
 	ungatesUncore  = kubelet.Span{From: "1.31", To: "1.33"}
 )
 
-// applyPatches records in c how the vendor's kubelet differs from upstream: in its treatment of reserved CPUs, and in
-// whether the uncore cache option needs a feature gate. Some of these patches exist only in certain releases.
+// applyPatches records in c how the vendor's kubelet differs from upstream. Some patches exist only in certain releases.
 func (v Vendor) applyPatches(c *Config, release string) {
+	c.vendorLabels = v.Labels
+	if v.AnyGate {
+		c.vendorGate = "NodeLogQuery"
+	}
 	c.Reserved = v.Reserved
 	if v.Reserved == ReservedCounted && !countsReserved.Has(release) {
 		c.Reserved = ReservedShared // this release lacks the patch, and behaves as upstream does
 	}
 	c.UngatedUncore = v.UngatedUncore && ungatesUncore.Has(release)
 }
+
+// PartitionsWorkloads reports whether OpenShift's workload partitioning is on.
+func (v Vendor) PartitionsWorkloads() bool { return v.Reserved == ReservedExcluded }
 
 // ReservedCPUs says how a vendor's static CPU policy treats reserved CPUs: whether they are in the shared pool, and
 // whether the state file must list them.

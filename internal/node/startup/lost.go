@@ -102,7 +102,7 @@ func extendedRequests(c inventory.Container) (names []kubelet.ResourceName) {
 		return nil
 	}
 	for name, amount := range c.Resources.Requests {
-		mayBeDevice := inventory.IsExtended(name) && !strings.Contains(string(name), "kubernetes.io/")
+		mayBeDevice := inventory.MayBeDevice(name) && !strings.Contains(string(name), "kubernetes.io/")
 		if mayBeDevice && amount.Sign() > 0 && !slices.Contains(c.Claimed, name) {
 			names = append(names, name)
 		}
