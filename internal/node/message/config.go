@@ -50,7 +50,8 @@ var wrongReservationEntries = []Entry{{
 	Texts: []Text{"can't use reservedSystemCPUs (--reserved-cpus) with systemReservedCgroup"},
 	Says:  "reservedSystemCPUs is set together with systemReservedCgroup or kubeReservedCgroup",
 	Cause: `the kubelet does not allow this combination. To keep the list of CPUs, set kubeReservedCgroup and systemReservedCgroup to "". ` +
-		"That is harmless unless enforceNodeAllocatable names kube-reserved or system-reserved. " +
+		"That is harmless unless enforceNodeAllocatable names kube-reserved, system-reserved, kube-reserved-compressible " +
+		"or system-reserved-compressible. " +
 		"If it does, remove the list, and reserve the same number of CPUs with kubeReserved.cpu and systemReserved.cpu together. " +
 		"The kubelet then chooses the reserved CPUs itself",
 }, {
