@@ -43,7 +43,8 @@ func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.config, "config", "",
 		"the kubelet's configuration `FILE`, or \"\" for none (default: from the kubelet's flags, or "+node.ConfigFile+" if no flags are found)")
 	f.StringVar(&o.configDir, "config-dir", "", "the `DIR` with the configuration's drop-in files (default: from the kubelet's flags)")
-	o.kubeletFlags.addTo(cmd, "the kubelet's `FLAGS`, as one argument (default: from the kubelet's service)")
+	o.kubeletFlags.addTo(cmd, "the kubelet's `FLAGS`, as one argument (default: from the kubelet's service); "+
+		"if they have no --config, ckpt may still read "+node.ConfigFile+", unless you add --config ''")
 	f.StringSliceVar(&o.releases, "kubelet", nil,
 		"check for these kubelet `RELEASES`, such as 1.36,1.37 (default: the node's release, or all known releases if that is not found)")
 	f.StringSliceVar(&o.gates, "gates", nil, gatesUsage)

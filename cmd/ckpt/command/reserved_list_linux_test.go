@@ -65,10 +65,8 @@ func requireListIsKept(o *operator, want string) {
 
 // k0s 1.31 and earlier overwrite the kubeReservedCgroup of a worker profile.
 func TestCgroupOfK0sIsEmptiedWhereThatLasts(t *testing.T) {
-	for release, want := range map[string]string{
-		"1.31": "in /etc/systemd/system/k0sworker.service set --kube-reserved-cgroup= within --kubelet-extra-args",
-		"1.32": `in spec.workerProfiles of the k0s configuration set kubeReservedCgroup: ""`,
-	} {
+	const want = "in the --kubelet-extra-args of /etc/systemd/system/k0sworker.service set --kube-reserved-cgroup=\n"
+	for _, release := range []string{"1.31", "1.32"} {
 		n, dir := nodeWithCgroups(t, release), t.TempDir()
 		launchByK0s(true)(n)
 		n.Write(dir)

@@ -2,7 +2,6 @@ package launch
 
 import (
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -30,6 +29,10 @@ func (r *Result) Sanitise() {
 	}
 	if r.ManualStop != "" {
 		r.ManualStop = manualStop
+	}
+	// Older archives of k0s name its unit file only if that has flags for the kubelet. k0s install always writes this file.
+	if r.Distribution == "k0s" && r.Service != "" && len(r.Args) > 0 && r.FlagFile("--config") == "" {
+		r.Args[0].File = "/etc/systemd/system/" + r.Service
 	}
 	r.maskPaths()
 	// These two fields are short phrases. Only the words that ckpt itself writes into them stay readable.
@@ -92,16 +95,10 @@ func sanitiseGap(g gap.Gap) gap.Gap {
 // setting. r comes from an archive, whose texts cannot be trusted, so they are derived again from the name of the
 // distribution. For k3s and RKE2 the text contains a path, which is taken from the archive and masked.
 func (r *Result) restoreDistributionTexts() {
-	row := slices.IndexFunc(distributions, func(d distribution) bool { return d.name == r.Distribution })
-	switch {
-	case row >= 0:
-		r.GeneratedFrom, r.FlagList = distributions[row].generatedFrom, ""
-	case r.Distribution == "k0s":
-		r.GeneratedFrom, r.FlagList = k0sProfiles, ""
-	case r.Distribution == "k3s" || r.Distribution == "RKE2":
+	if r.Distribution == "k3s" || r.Distribution == "RKE2" {
 		r.GeneratedFrom, r.FlagList = rebuiltRancherAdvice(r), rancherFlagList
-	default:
-		r.GeneratedFrom, r.FlagList = "", ""
+	} else {
+		r.GeneratedFrom, r.FlagList = r.EditRoute().Source, ""
 	}
 }
 

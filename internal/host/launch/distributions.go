@@ -23,10 +23,8 @@ type distribution struct {
 	ids, files []string
 	// vendor says how the distribution's kubelet differs from the upstream one.
 	vendor config.Vendor
-	// generated are the files that the distribution writes itself, and generatedFrom tells an operator what to edit instead.
-	// They are copied to the fields of node.Layout with those names.
-	generated     []string
-	generatedFrom string
+	// generated are the files that the distribution writes itself. [node.EditRoute] says what an operator edits instead.
+	generated []string
 	// readExtras reads what the other fields cannot express; it may be nil.
 	readExtras func(*launch)
 }
@@ -37,21 +35,17 @@ var distributions = []distribution{
 	{name: "OpenShift", ids: []string{"rhcos", "scos"},
 		files:  []string{"/etc/machine-config-daemon", "/usr/local/bin/kubenswrapper", workloadPinning},
 		vendor: config.Vendor{AnyGate: true, Reserved: config.ReservedCounted}, readExtras: (*launch).readOpenShift,
-		generated:     []string{"/etc/kubernetes/kubelet.conf", "/etc/node-sizing.env"},
-		generatedFrom: "the pool's KubeletConfig or PerformanceProfile"},
+		generated: []string{"/etc/kubernetes/kubelet.conf", "/etc/node-sizing.env"}},
 	{name: "StarlingX", files: []string{"/etc/platform/platform.conf"}, vendor: config.Vendor{Reserved: config.ReservedUnchecked}},
 	{name: "GKE", files: []string{"/home/kubernetes/kubelet-config.yaml"}, vendor: config.Vendor{Flags: []string{"pod-sysctls"}},
-		generated:     []string{"/home/kubernetes/kubelet-config.yaml", "/etc/default/kubelet"},
-		generatedFrom: "the node pool's system configuration"},
+		generated: []string{"/home/kubernetes/kubelet-config.yaml", "/etc/default/kubelet"}},
 	{name: "EKS", files: []string{"/etc/eks/kubelet/environment"},
 		generated: []string{"/etc/eks/kubelet/environment", "/etc/kubernetes/kubelet/config.json",
-			"/etc/kubernetes/kubelet/config.json.d/*-nodeadm.conf"},
-		generatedFrom: "spec.kubelet of the NodeConfig in the user data"},
+			"/etc/kubernetes/kubelet/config.json.d/*-nodeadm.conf"}},
 	{name: "Bottlerocket", ids: []string{"bottlerocket"},
-		generated:     []string{"/etc/kubernetes/kubelet/*", "/etc/systemd/system/kubelet.service.d/*"},
-		generatedFrom: "settings.kubernetes (use apiclient, with Bottlerocket's name for the setting)"},
+		generated: []string{"/etc/kubernetes/kubelet/*", "/etc/systemd/system/kubelet.service.d/*"}},
 	{name: "Talos", ids: []string{"talos"}, readExtras: (*launch).readTalos,
-		generated: []string{talosConfig}, generatedFrom: "the machine configuration (KubeletConfig or machine.kubelet, whichever it has)"},
+		generated: []string{talosConfig}},
 }
 
 // applyDistribution recognises the node's distribution by os-release or a marker file, and records its name, patches
@@ -64,7 +58,7 @@ func (l *launch) applyDistribution() {
 	for _, d := range distributions {
 		if slices.Contains(d.ids, osRelease["ID"]) || slices.ContainsFunc(d.files, l.host.Exists) {
 			l.Distribution, l.Vendor = d.name, d.vendor
-			l.Generated, l.GeneratedFrom = d.generated, d.generatedFrom
+			l.Generated, l.GeneratedFrom = d.generated, l.EditRoute().Source
 			if d.readExtras != nil {
 				d.readExtras(l)
 			}

@@ -18,8 +18,6 @@ func startsK0s(c command) bool {
 // k0sConfigInData are the releases that write the kubelet's configuration to the data directory.
 var k0sConfigInData = kubelet.Span{To: "1.31"}
 
-const k0sProfiles = "spec.workerProfiles of the k0s configuration"
-
 // readK0s sets the kubelet's version, its generated configuration file, and the arguments that the k0s command c
 // gives it.
 func (l *launch) readK0s(c command) {
@@ -30,15 +28,16 @@ func (l *launch) readK0s(c command) {
 		configFile = dataDir + "/kubelet-config.yaml"
 	}
 	l.Distribution = "k0s"
-	// k0s regenerates the file, so advice must tell the operator to edit the worker profiles instead.
-	l.Generated, l.GeneratedFrom = []string{configFile}, k0sProfiles
+	l.Generated, l.GeneratedFrom = []string{configFile}, l.EditRoute().Source
 	rootDir := cmp.Or(lastWord(c.flagValues("kubelet-root-dir")).Text, dataDir+"/kubelet")
+	extra := lastWord(c.flagValues("kubelet-extra-args"))
+	// Advice has to name the file in which to add a flag, even if that file has no --kubelet-extra-args yet.
+	flagFile := cmp.Or(extra.File, c.argv[0].File)
 	flags := map[string]word{
-		"--root-dir": {Text: l.configuredPath(rootDir)},
-		"--config":   {Text: configFile},
+		"--root-dir": {Text: l.configuredPath(rootDir), File: flagFile},
+		"--config":   {Text: configFile, File: flagFile},
 	}
 	// k0s splits --kubelet-extra-args at spaces without regard to quotes, and keeps only the last value of each flag.
-	extra := lastWord(c.flagValues("kubelet-extra-args"))
 	for arg := range strings.FieldsSeq(extra.Text) {
 		name, value, _ := strings.Cut(arg, "=")
 		flags[name] = word{Text: value, File: extra.File}

@@ -19,9 +19,21 @@ import (
 type editor struct{ *Scenario }
 
 // set returns the action that sets a configuration field to a YAML value. Its text names the file, flag or
-// distribution setting in which the change will not be overwritten.
+// distribution setting in which the change will not be overwritten. A place on the node is preferred.
 func (ed editor) set(field, value string) Action {
-	return ed.setAt(ed.placeOf(field), field, value)
+	place, local := ed.placeOf(field), ed.localPlaceOf(field)
+	if local == place {
+		return ed.setAt(place, field, value)
+	}
+	// A new flag would copy a refused key of the same map, so that removing the key from the file no longer helps.
+	group, _, _ := strings.Cut(field, ".")
+	isOtherKey := func(p problem.Problem) bool { return p.Field != field && strings.HasPrefix(p.Field, group+".") }
+	copiesFault := local.Flag != "" && slices.ContainsFunc(ed.startProblems(), isOtherKey)
+	edit := config.Edit{Place: place, Field: field, Value: strings.Trim(value, `"`)}
+	if copiesFault || !ed.Node.Source.CanOverride(edit, local, ed.Start.Release) {
+		return ed.setAt(place, field, value)
+	}
+	return ed.setAt(local, field, value)
 }
 
 // setAt returns the action that sets a configuration field to a YAML value in the given file or flag. That place need
@@ -38,6 +50,11 @@ func (ed editor) setAt(place config.Place, field, value string) Action {
 	case isBottlerocketSetting(ed.Node, a):
 		a.Text = ed.bottlerocketInstruction(a)
 		a.Flag = "" // the operator changes the setting, not a flag that is generated from it
+	case isFlag && nested && ed.Node.EditRoute().FlagOption != "": // a second occurrence of the flag would replace the first
+		a.edit.Initial = ed.Node.Source.InitialValue(*a.edit, ed.Start.Release)
+		line := ed.Node.OwnSource.Line
+		a.wholeFlag = &wholeFlag{line, a.editLine(line).Flag(a.Flag)}
+		a.Text = fmt.Sprintf("in %s set %s", where, a.wholeFlag.text)
 	case isFlag && nested: // "set cpu=1 in --kube-reserved", even in a list of flags, because only one key changes
 		a.Text = fmt.Sprintf("in %s set %s in %s", where, config.FlagPair(a.Flag, key, a.Value), a.Flag)
 	case isInFlagList: // "under kubelet-arg set max-pods=50"
@@ -91,9 +108,22 @@ func (ed editor) remove(field string) Action {
 // withHintToRepeat tells the operator to repeat --cpu-manager-policy-options if the edit leaves several options in that flag.
 // The kubelet does not split its value at commas.
 func (ed editor) withHintToRepeat(a Action) Action {
-	if a.Flag != "" && a.editLine(ed.Node.Source.Line).Repeats(a.Flag) {
-		a.Text += "; that flag takes only one option, so repeat the flag for each option, or move all options to the configuration"
+	if a.Flag == "" || !a.editLine(ed.Node.Source.Line).Repeats(a.Flag) {
+		return a
 	}
+	if route := ed.Node.EditRoute(); route.FlagOption != "" { // a flag cannot be repeated there
+		var options []string
+		for _, item := range a.editLine(ed.Node.Source.Line).KeptItems(a.Flag, "") {
+			name, value, _ := strings.Cut(item, "=")
+			options = append(options, name+": "+strconv.Quote(value))
+		}
+		where, _ := persistentLocation(ed.Node, config.Place{Flag: a.Flag})
+		a.Text = fmt.Sprintf("in %s remove %s, which takes only one option; instead, in %s under cpuManagerPolicyOptions set %s",
+			where, a.Flag, route.Source, words.And(options...))
+		a.wholeFlag, a.movesToSource = nil, true
+		return a
+	}
+	a.Text += "; that flag takes only one option, so repeat the flag for each option, or move all options to the configuration"
 	return a
 }
 
@@ -133,9 +163,14 @@ func (ed editor) placeOf(field string) config.Place {
 // where is a phrase for the instruction. file is the path of the file to edit, or "" if there is no such file.
 func persistentLocation(n *node.Snapshot, place config.Place) (where, file string) {
 	file = fileOfPlace(n, place)
+	route := n.EditRoute()
 	switch {
+	case file != "" && place.Flag != "" && route.FlagOption != "":
+		return "the " + route.FlagOption + " of " + file, file
 	case file != "" && !n.IsGenerated(file):
 		return file, file
+	case place.Flag != "" && route.FlagSource != "":
+		return route.FlagSource, ""
 	case n.GeneratedFrom != "":
 		return n.GeneratedFrom, ""
 	case place.Flag != "":
@@ -265,15 +300,16 @@ func (ed editor) manualCorrection(p problem.Problem) Action {
 		}
 		return Action{Kind: CorrectConfig, File: p.File, Text: "correct " + p.File}
 	}
-	var place config.Place
-	if p.Cause == problem.BadValue { // the problem names the file that has the value
-		place = config.Place{File: p.File}
-	} else {
-		place = ed.placeOf(p.Field)
+	place, hint := ed.localPlaceOf(p.Field), ed.hintToOverride(p.Field)
+	switch {
+	case p.Cause == problem.BadValue: // the problem names the file that has the value
+		place, hint = config.Place{File: p.File}, ""
+	case p.Field == "":
+		place, hint = ed.placeOf(p.Field), ""
 	}
 	where, file := persistentLocation(ed.Node, place)
 	setting := cmp.Or(p.Field, "the setting that the kubelet refuses")
-	correct := Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " correct " + setting}
+	correct := Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " correct " + setting + hint}
 	if place.Flag != "" {
 		return ed.choosingArgument(correct)
 	}

@@ -3,6 +3,8 @@ package assess
 import (
 	"slices"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
 // ckpt trusts --kubelet-flags. So a suggested command must have the flags that the kubelet has when the operator runs that command.
@@ -21,8 +23,19 @@ func FlagsAfter(f NodeFlags, steps []Action) NodeFlags {
 	return f
 }
 
-// after returns a copy of the action, whose ckpt command describes the node once the steps are taken.
+// A wholeFlag is the flag in an instruction that changes one of its keys, but shows them all.
+type wholeFlag struct {
+	line config.Line // before all steps
+	text string      // such as --kube-reserved=cpu=1,memory=1Gi
+}
+
+// after returns a copy of the action, whose ckpt command or whole flag describes the node once the steps are taken.
 func (a Action) after(steps []Action) Action {
+	if old := a.wholeFlag; old != nil {
+		line := *FlagsAfter(NodeFlags{Kubelet: &old.line}, steps).Kubelet
+		a.wholeFlag = &wholeFlag{old.line, a.editLine(line).Flag(a.Flag)}
+		a.Text = strings.Replace(a.Text, old.text, a.wholeFlag.text, 1)
+	}
 	if a.ckpt == nil || a.ckpt.precedesSteps {
 		return a
 	}
@@ -60,7 +73,7 @@ func (ed editor) flagsReminder(fields ...string) string {
 	}
 	var flags []string
 	for _, field := range fields {
-		flags = addOnce(flags, ed.placeOf(field).Flag)
+		flags = addOnce(flags, ed.localPlaceOf(field).Flag)
 	}
 	if len(flags) == 0 {
 		return ""

@@ -45,13 +45,14 @@ func (ed editor) makeRoom(resource kubelet.ResourceName) (a Action, fields []str
 	a = Action{Kind: CorrectConfig, makesRoom: true}
 	var places []string
 	for _, field := range fields {
-		where, file := persistentLocation(ed.Node, ed.placeOf(field))
+		where, file := persistentLocation(ed.Node, ed.localPlaceOf(field))
 		places = addOnce(places, where)
 		if !node.IsUnitFile(a.File) { // keep a unit file once one is found, so that the steps include a daemon-reload
 			a.File = file
 		}
 	}
 	a.Text = "make room for the pods: in " + strings.Join(places, " or ") + " " + instruction + " (" + strings.Join(fields, ", ") + ")" + remark
+	a.Text += ed.hintToOverride(fields...)
 	if resource == "memory" && settings.StaticMemory() {
 		return ed.choosing(a, append(fields, "reservedMemory")...), fields
 	}

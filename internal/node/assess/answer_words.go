@@ -279,7 +279,7 @@ func (an answerer) whatNodeAdds() string {
 func (an answerer) notesOnPlannedChange() (notes []string) {
 	var noOtherActions []Action
 	flagEdits := filter(an.edit.settingActions(noOtherActions), func(a Action) bool { return an.Node.Source.Place(a.Field).Flag != "" })
-	for _, a := range flagEdits {
+	for _, a := range withEditedFlags(flagEdits) {
 		notes = append(notes, "a flag overrides the configuration file: "+a.Text)
 	}
 	if slices.ContainsFunc(flagEdits, an.command.editsUnit) {

@@ -58,7 +58,7 @@ func (co corrector) faultOf(p problem.Problem) configFault {
 	case p.Code == finding.NoConfigKind.Code:
 		where, _ := persistentLocation(co.Node, co.edit.placeOf(p.Field))
 		file := cmp.Or(p.File, where)
-		set := "in " + file + " set apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"
+		set := "in " + file + " set " + configHeader
 		addKind := Action{Kind: CorrectConfig, File: p.File, Text: set}
 		return fault(file+" does not say that it is a KubeletConfiguration", "", changing(addKind))
 	case p.Code == finding.NoCPUs.Code:

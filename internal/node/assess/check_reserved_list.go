@@ -1,10 +1,8 @@
 package assess
 
 import (
-	"cmp"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
@@ -22,7 +20,8 @@ func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
 	keepsCgroups := co.Node.Distribution == "Bottlerocket"
 	for _, cgroup := range slices.Backward(co.settings().ReservedCgroups()) { // kubeReservedCgroup first
 		fields = append(fields, cgroup.Field)
-		clearings = append(clearings, co.clearCgroup(cgroup.Field))
+		// Removing the field is not enough, because another file or the distribution may then supply a value.
+		clearings = append(clearings, co.edit.set(cgroup.Field, `""`))
 		keepsCgroups = keepsCgroups || len(cgroup.Enforcements) > 0 || co.asksAbout(cgroup.Field)
 	}
 	headline := "reservedSystemCPUs cannot be combined with " + words.And(fields...)
@@ -63,26 +62,6 @@ func (co corrector) replacementsOfList(listed cpulist.List, purpose string) []ca
 	}
 	asCount := append([]Action{remove}, co.reserveCount(len(listed))...)
 	return []candidate{changing(asCount...).noting(note), changing(remove).noting(note)}
-}
-
-// k0sOverwritesCgroup are the releases of k0s that overwrite the kubeReservedCgroup of a worker profile.
-var k0sOverwritesCgroup = kubelet.Span{To: "1.31"}
-
-// clearCgroup returns the action that sets kubeReservedCgroup or systemReservedCgroup to "". Removing the field is not
-// enough, because another file or the distribution may then supply a value.
-func (co corrector) clearCgroup(field string) Action {
-	const empty = `""`
-	isOldK0s := co.Node.Distribution == "k0s" && k0sOverwritesCgroup.Has(co.Start.Release)
-	if !isOldK0s || field != "kubeReservedCgroup" {
-		return co.edit.set(field, empty)
-	}
-	a := co.edit.setAt(config.Place{Flag: config.FlagFor(field)}, field, empty)
-	a.Text = "in " + cmp.Or(a.File, "the unit of k0s") + " set " + a.Flag + "= within --kubelet-extra-args, " +
-		"because this release of k0s ignores the field in a worker profile"
-	if a.File == "" { // ckpt adds a reload only for a file that it knows
-		a.Text += "; then run sudo systemctl daemon-reload"
-	}
-	return a
 }
 
 // reserveCount returns the edits after which kubeReserved and systemReserved together reserve count CPUs. It changes

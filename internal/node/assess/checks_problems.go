@@ -161,8 +161,9 @@ func findObstacle(all []obstacle, p problem.Problem) *obstacle {
 // showsProgressSince reports whether an edit has helped with a problem that it has not solved. o is the problem after
 // the edit, and old is the same problem before it.
 func (o *obstacle) showsProgressSince(old obstacle) bool {
-	// The edit has removed the field in one place, and uncovered it in another file or flag.
-	if o.at.edit.placeOf(o.Field) != old.at.edit.placeOf(o.Field) {
+	// The edit has removed the field in one place, and uncovered it in another file or flag. Overriding a generated file
+	// changes the place too, but shows no progress.
+	if place := o.at.edit.placeOf(o.Field); place != old.at.edit.placeOf(o.Field) && place != old.at.edit.localPlaceOf(o.Field) {
 		return true
 	}
 	// The kubelet now refuses another value.

@@ -296,7 +296,7 @@ func (f *Fix) Readmission() (losses, prevention []string) {
 	}
 	if losses != nil {
 		for _, a := range newSearch(ch.Scenario).solve().actions {
-			if a.edit != nil || a.makesRoom {
+			if a.edit != nil || a.makesRoom || a.deliversEdit {
 				prevention = addOnce(prevention, a.Text+ch.edit.flagsReminder(a.Field)+reloadAfterEditOf(a.File))
 			}
 		}

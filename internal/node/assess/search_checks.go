@@ -20,10 +20,41 @@ func (out *solution) addChecks(t *trial) {
 		expectsBad:   acceptsLoss || keepsDamagedFile,
 		needsPodList: slices.ContainsFunc(out.actions, Action.isCheck),
 	}
-	out.actions = withEditedFlags(guard.guarded(t.withFixAfterEviction(out.actions, guard.needsPodList)))
+	complete := func(actions []Action) []Action {
+		return guard.guarded(t.search.withEditsApplied(t.withFixAfterEviction(actions, guard.needsPodList)))
+	}
+	out.actions = withEditedFlags(complete(out.actions))
 	for i := range out.problems {
-		own := guard.guarded(t.withFixAfterEviction(out.problems[i].Actions, guard.needsPodList))
-		out.problems[i].Actions = withFlagsEditedBy(out.actions, own...)
+		out.problems[i].Actions = withFlagsEditedBy(out.actions, complete(out.problems[i].Actions)...)
+	}
+}
+
+// withEditsApplied returns the ordered actions with the steps that make their edits count, apart from a reload of systemd.
+func (x *search) withEditsApplied(actions []Action) []Action {
+	actions = x.node.edit.withDelivery(actions)
+	if x.node.Node.EditRoute().Supervises && x.mayRestartByItself() {
+		return x.node.command.withServiceRestart(actions)
+	}
+	return actions
+}
+
+// addNotesOnEdits adds what the operator must know about the places that the plan t edits.
+func (out *solution) addNotesOnEdits(t *trial) {
+	edit := t.search.node.edit
+	for _, text := range edit.notesOnEdits(out.actions) {
+		out.addNote(text)
+	}
+	if !slices.ContainsFunc(out.actions, func(a Action) bool { return !a.Instead && edit.editsSource(a) }) {
+		return
+	}
+	switch route := edit.Node.EditRoute(); {
+	case route.DeliveryCost != "":
+		out.simulated = false
+		out.costs = append(out.costs, route.DeliveryCost)
+	case route.Supervises && t.firstRiskyStart(out.actions) != never:
+		out.simulated = false
+		out.addNote("the restart that fetches the edit starts the kubelet before all steps are done, so running pods may be affected. " +
+			"If the kubelet has started, check the node again before you go on")
 	}
 }
 

@@ -60,6 +60,7 @@ func (x *search) solve() solution {
 	if x.node.Node.IsTalos() {
 		out.addNotesForTalos(best)
 	}
+	out.addNotesOnEdits(best)
 	out.addCostsOfActions()
 	out.addChecks(best)
 	out.costs = append(out.costs, best.costsOnReturn...)
@@ -212,13 +213,14 @@ func (out *solution) addAlternatives(best *trial, i int, described *Problem) {
 		// No two candidates of a problem have the same introduction, so it identifies the one that was chosen.
 		isAdvised := c.alternativeIntro == advised.alternativeIntro
 		if mayBeOffered && !isAdvised {
-			out.offer(described, c.alternativeIntro, withReload(best.search.alternativeTo(best, i, c)))
+			out.offer(described, c.alternativeIntro, withReload(best.search.node.edit.withDelivery(best.search.alternativeTo(best, i, c))))
 		}
 	}
 	if slices.ContainsFunc(advised.actions, Action.bringsCPUsOnline) {
 		const onPurpose = "if the CPUs are offline on purpose, "
 		offline := best.search.alternativeWithCPUsOffline(best)
-		out.offer(described, onPurpose+"do this instead", withEditedFlags(best.search.node.command.withOtherSettings(withReload(offline))))
+		complete := withReload(best.search.withEditsApplied(offline))
+		out.offer(described, onPurpose+"do this instead", withEditedFlags(best.search.node.command.withOtherSettings(complete)))
 		if otherSteps := slices.DeleteFunc(best.actions(), Action.bringsCPUsOnline); offline != nil && inOneLine(offline) == inOneLine(otherSteps) {
 			described.note = note{text: onPurpose + "skip the step that brings them online"}
 		}

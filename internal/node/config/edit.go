@@ -15,6 +15,8 @@ type Edit struct {
 	Place Place
 	// Field and Value are as [Source.Change] takes them.
 	Field, Value string
+	// Initial is the value with which the edit adds its flag if the command line lacks that flag. See [Source.InitialValue].
+	Initial string
 }
 
 // SourceOf returns a source that has no files and no flags, and yields the fields of c. It lets callers change a
@@ -24,7 +26,7 @@ func SourceOf(c PerRelease) Source { return Source{fields: &c} }
 // Edited returns a copy of the source in which each edit is made at its place, which is a file or a flag. The other
 // files and flags still apply as usual: if an edit removes a flag, the value in the file takes effect. An edit without
 // a place overrides all files and flags. An edit is skipped if none of the releases has its field, or if its value
-// cannot be parsed. Whether the kubelet accepts the value is not checked here.
+// cannot be parsed. A missing drop-in is created. Whether the kubelet accepts the value is not checked here.
 func (s Source) Edited(edits []Edit, releases []string) Source {
 	byFile := map[string][]change{}
 	known := knownSettings(releases)
@@ -37,6 +39,7 @@ func (s Source) Edited(edits []Edit, releases []string) Source {
 		case e.Place.Flag != "":
 			s.Line = s.Line.Edited(e)
 		case e.Place.File != "":
+			s = s.withDropIn(e.Place.File)
 			byFile[e.Place.File] = append(byFile[e.Place.File], c)
 		}
 		// s.changes override all files and flags, so an edit without a place goes there. If an earlier entry of

@@ -14,6 +14,8 @@ func (l Line) Edited(e Edit) Line {
 	removes := e.Value == "null"
 	_, key, isKey := e.Place.Split(e.Field)
 	switch {
+	case e.Initial != "" && l.Flag(flag) == "":
+		return l.withItems(flag, []string{e.Initial})
 	case isKey && removes:
 		return l.withItems(flag, l.KeptItems(flag, key))
 	case isKey:
@@ -73,6 +75,14 @@ func (l Line) withItems(flag string, items []string) Line {
 		l = l.With(flag + "=" + pair)
 	}
 	return l
+}
+
+// Flag returns a flag with its last value, such as "--max-pods=50", or "" if the line lacks the flag.
+func (l Line) Flag(flag string) string {
+	if value, given := LastValue(l.words, strings.TrimPrefix(flag, "--")); given {
+		return flag + "=" + value
+	}
+	return ""
 }
 
 // Repeats reports whether the line has a flag more than once.

@@ -1,0 +1,160 @@
+package assess
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+)
+
+// Where a distribution generates the kubelet's settings, an edit may not count at the kubelet's next start. This file prefers
+// a place where it does, and otherwise adds the steps that bring the edit to the kubelet. The facts are in [node.EditRoute].
+
+// localPlaceOf is like placeOf. In place of a generated file, it returns the flag or drop-in that overrides the file, if the
+// distribution has one.
+func (ed editor) localPlaceOf(field string) config.Place {
+	n, place := ed.Node, ed.placeOf(field)
+	if !n.IsGenerated(place.File) {
+		return place
+	}
+	switch route, flag := n.EditRoute(), config.FlagFor(field); {
+	case route.FlagOption != "" && flag != "" && n.FlagFile(flag) != "":
+		return config.Place{Flag: flag}
+	case route.DropIn != "" && n.Source.Dir != nil:
+		return config.Place{File: ed.ownDropIn()}
+	}
+	return place
+}
+
+// ownDropIn returns the path of the drop-in that overrides the generated files, or "" if there is no such path.
+func (ed editor) ownDropIn() string {
+	dir, name := ed.Node.Source.Dir, ed.Node.EditRoute().DropIn
+	if dir == nil || name == "" {
+		return ""
+	}
+	return strings.TrimSuffix(dir.Name, "/") + "/" + name
+}
+
+// hintToOverride returns the end of an instruction that lets the operator choose new values for the fields. It is "" unless
+// one of them has to be added to its local place.
+func (ed editor) hintToOverride(fields ...string) string {
+	var flags []string
+	for _, field := range fields {
+		switch local := ed.localPlaceOf(field); {
+		case local == ed.placeOf(field):
+		case local.Flag == "":
+			return "; add a field to that file to override its generated value"
+		default:
+			flags = addOnce(flags, local.Flag)
+		}
+	}
+	if flags == nil {
+		return ""
+	}
+	return "; to override a generated field, add " + strings.Join(flags, " or ") + " with the field's whole value"
+}
+
+// editsSource reports whether an action edits what the node generates the kubelet's settings from.
+func (ed editor) editsSource(a Action) bool {
+	return a.editsSettings() && ed.Node.EditRoute().Source != "" && (a.File == "" || a.movesToSource)
+}
+
+// withDelivery returns the ordered actions with what it takes for their edits to reach the node: the header of a new drop-in, and
+// a step after edits of the source. Edits that bring the kubelet up for a drain get a step of their own.
+func (ed editor) withDelivery(actions []Action) (all []Action) {
+	n, dropIn := ed.Node, ed.ownDropIn()
+	needsHeader := dropIn != "" && !n.Source.HasFile(dropIn)
+	needsDelivery := false
+	for i, a := range actions {
+		if a.Instead {
+			all = append(all, a)
+			continue
+		}
+		if needsHeader && a.File == dropIn {
+			a.Text += " (a new file also needs " + configHeader + ")"
+			needsHeader = false
+		}
+		all = append(all, a)
+		needsDelivery = needsDelivery || (ed.editsSource(a) && n.EditRoute().Delivery != "")
+		editsAgain := func(later Action) bool { return !later.Instead && later.phase() == a.phase() && later.editsSettings() }
+		if needsDelivery && !slices.ContainsFunc(actions[i+1:], editsAgain) {
+			file := "the kubelet's configuration file"
+			if n.Source.Main != nil {
+				file = n.Source.Main.Name
+			}
+			restart := cmp.Or(restartCommand(n), "the command that restarts the service")
+			text := strings.NewReplacer("{config}", file, "{restart}", restart).Replace(n.EditRoute().Delivery)
+			all = append(all, Action{Kind: Manual, Text: text, when: a.when, deliversEdit: true})
+			needsDelivery = false
+		}
+	}
+	return all
+}
+
+// withServiceRestart is for a failing kubelet whose supervisor keeps starting it with the old settings. It returns the ordered
+// actions with a restart of the service after the edits, unless ckpt fix or another step starts the service anyway.
+func (cmd commands) withServiceRestart(actions []Action) (all []Action) {
+	restart := Action{Kind: RestartService, Text: "restart the kubelet's service", Run: restartCommand(cmd.Node)}
+	isEdited := false
+	for i, a := range actions {
+		switch {
+		case a.Instead:
+		case a.phase() == halting, a.Kind == RunFix, a.Kind == RestartService, a.deliversEdit:
+			return append(all, actions[i:]...)
+		case a.isStart():
+			if isEdited { // a plain start does nothing, because the service is active
+				a.Text += ", by restarting its service"
+				if restart.Run != "" {
+					a.Text += ": " + restart.Run
+				}
+			}
+			return slices.Concat(all, []Action{a}, actions[i+1:])
+		case a.editsSettings():
+			isEdited = true
+		}
+		all = append(all, a)
+	}
+	if !isEdited {
+		return all
+	}
+	switch {
+	case cmd.lacksLiveEvidence(): // the kubelet may still be working with its earlier settings
+		restart.Text += " if the kubelet is failing"
+	case restart.Run != "":
+		restart.Text = restart.Run
+	}
+	restart.Text = cmd.whereToStep(inNodeShell) + restart.Text
+	return inOrder(append(all, restart))
+}
+
+// restartCommand returns the command that restarts the kubelet's service, or "" if systemd does not run that service.
+func restartCommand(n *node.Snapshot) string {
+	if n.Service == "" || n.ManualStop != "" {
+		return ""
+	}
+	return "sudo systemctl restart " + termtext.ShellWord(n.Service)
+}
+
+// notesOnEdits returns what an operator must know about the places that the actions edit.
+func (ed editor) notesOnEdits(actions []Action) (notes []string) {
+	route := ed.Node.EditRoute()
+	if slices.ContainsFunc(actions, ed.editsSource) {
+		notes = addOnce(notes, route.Note)
+	}
+	overridesSource := func(a Action) bool {
+		isInOption := route.FlagOption != "" && a.File != "" && a.File == ed.Node.FlagFile(a.Flag)
+		isInDropIn := route.DropIn != "" && ed.Node.Source.Dir != nil && strings.HasPrefix(a.File, ed.Node.Source.Dir.Name)
+		setsValue := a.Kind == SetConfig || (a.Kind == CorrectConfig && (a.Field != "" || a.makesRoom))
+		return setsValue && !a.movesToSource && (isInOption || isInDropIn)
+	}
+	if !slices.ContainsFunc(actions, overridesSource) {
+		return notes
+	}
+	if route.FlagOption != "" {
+		notes = append(notes, "write "+route.FlagOption+" only once, with all flags in one quoted value: "+route.FlagOption+`="FLAG FLAG"`)
+	}
+	return append(notes, "for other and future nodes, make the same change in "+route.Source+". On this node, the local setting overrides that source")
+}
