@@ -41,6 +41,11 @@ func runs(cgroup, line string) layer {
 		"proc/77/cgroup": "0::/system.slice/" + cgroup + "\n", "proc/77/stat": "77 (x) S" + strings.Repeat(" 0", 40)}
 }
 
+// startedBy makes the process of runs a child of another program, which is in the cgroup of a service.
+func startedBy(program, service string) layer {
+	return layer{"proc/77/stat": "77 (x) S 66" + strings.Repeat(" 0", 39), "proc/66/comm": program + "\n", "proc/66/cgroup": "0::/system.slice/" + service + "\n"}
+}
+
 func stamped(versions ...string) string { return "\x00" + strings.Join(versions, "\x00") + "\x00" }
 
 // plantLayers makes a node with a kubelet 1.34 that pins CPUs by /etc/k.yaml, and with a
@@ -129,6 +134,11 @@ func TestLaunch(t *testing.T) {
 				"d/agent/etc/kubelet.conf.d/00-rke2-defaults.conf": configHead, "own/1.conf": pinning}}, "1.33 rke2-server.service /var/lib/kubelet /own/1.conf"},
 		"k0s": {[]layer{service("k0scontroller", `ExecStart=/opt/k0s controller --single=true --kubelet-extra-args=`+strings.ReplaceAll(pinFlags, " ", `\x20`)),
 			{"opt/k0s": stamped("v1.33.4+k0s.0"), "run/k0s/kubelet/config.yaml": configHead}}, "1.33 k0scontroller.service /var/lib/k0s/kubelet /" + units + "k0scontroller.service"},
+		"k0s, in the cgroup of the host's containerd": {[]layer{service("k0sworker", "ExecStart=/opt/k0s worker --kubelet-root-dir=/var/lib/kubelet"),
+			{"opt/k0s": stamped("v1.34.3+k0s.0"), "run/k0s/kubelet/config.yaml": pinning}, service("containerd", "ExecStart=/usr/bin/containerd"), enable("containerd"),
+			runs("containerd.service", "/var/lib/k0s/bin/kubelet --root-dir=/var/lib/kubelet --config=/run/k0s/kubelet/config.yaml"), startedBy("k0s", "k0sworker.service")},
+			"1.34 k0sworker.service /var/lib/kubelet /run/k0s/kubelet/config.yaml"},
+		"started by hand from a service": {[]layer{plainUnit, runs("x.scope", "/usr/bin/kubelet --config=/etc/k.yaml"), startedBy("bash", "ssh.service")}, plain},
 		"MicroK8s": {[]layer{service("snap.microk8s.daemon-kubelite", "ExecStart=/usr/bin/snap run microk8s.daemon-kubelite"), {"snap/microk8s/current/kubelite": stamped("v1.32.0"),
 			"var/snap/microk8s/current/args/kubelet": "# c\n--root-dir=${SNAP_COMMON}/k\n--eviction-hard=\"memory.available<1Mi\"\n" + pinFlags}},
 			"1.32 snap.microk8s.daemon-kubelite.service /var/snap/microk8s/common/k /var/snap/microk8s/current/args/kubelet"},

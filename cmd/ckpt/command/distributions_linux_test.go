@@ -54,10 +54,11 @@ func onTalos(release string, flags ...string) nodeChange {
 		task + "rootfs/kubelet": "\x00v1.37.0\x00", task + "config.json": `{"process":{"args":` + string(args) + `}}`})
 }
 
-var (
-	onOpenShift = withFiles(map[string]string{"etc/os-release": "ID=rhcos"})
-	onStarlingX = withFiles(map[string]string{"etc/platform/platform.conf": ""})
-)
+func onOpenShift(n *fakenode.Node) {
+	n.Others["etc/os-release"], n.Config["enableSystemLogQuery"] = "ID=rhcos", true
+}
+
+var onStarlingX = withFiles(map[string]string{"etc/platform/platform.conf": ""})
 
 func onBottlerocket(n *fakenode.Node) {
 	generatedConfig("etc/kubernetes/kubelet/config", "etc/os-release", "ID=bottlerocket\n")(n)

@@ -151,9 +151,7 @@ var distributions = []distribution{
 		return nil
 	},
 	generatedConfig("etc/kubernetes/kubelet/config", "etc/os-release", "ID=bottlerocket\n"),
-	generatedConfig("etc/kubernetes/kubelet/config.json", "etc/eks/kubelet/environment", ""),
-	generatedConfig("home/kubernetes/kubelet-config.yaml", "etc/os-release", "ID=cos\n"),
-	generatedConfig("etc/kubernetes/kubelet.conf", "etc/os-release", "ID=rhcos\n"),
+	launchByEKS(true), launchByGKE, launchByOpenShift,
 	launchByK3s(false), launchByK3s(true),
 	launchByK0s(false), launchByK0s(true),
 	launchByTalos("v1.14.1", false), launchByTalos("v1.15.0", false), launchByTalos("v1.15.0", true),

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -26,6 +28,10 @@ type launcher struct {
 	hiddenArgs []string
 	// configFile gets the fields for which advice names configPlace, and no file.
 	configFile, configPlace string
+	// process has the files in /proc that exist while the kubelet runs.
+	process map[string]string
+	// takesWholeFlags is set if an operator has to replace a flag's whole value, as the step prints it.
+	takesWholeFlags bool
 	// isTalos is set for Talos, and isEdited once an edit has made it write configFile again.
 	isTalos, isEdited bool
 }
@@ -63,6 +69,11 @@ func (l *launcher) applyFlags() *launcher {
 
 // editFlag sets or removes a flag, or one pair in its value.
 func (l *launcher) editFlag(a assess.Action) {
+	if printed := regexp.MustCompile(" set " + a.Flag + `=(\S*)`).FindStringSubmatch(a.Text); l.takesWholeFlags && printed != nil {
+		l.flags[a.Flag] = printed[1]
+		l.applyFlags()
+		return
+	}
 	var parts []string
 	_, key, isPair := strings.Cut(a.Field, ".")
 	if isPair {
@@ -113,7 +124,11 @@ func launchByK3s(inFlags bool) distribution {
 func launchByK0s(inFlags bool) distribution {
 	const unit = "etc/systemd/system/k0sworker.service"
 	return func(n *fakenode.Node) *launcher {
+		n.Config["kubeletCgroups"] = "/system.slice/containerd.service"
 		l := newLauncher(n, "run/k0s/kubelet/config.yaml", inFlags)
+		l.takesWholeFlags = true
+		maps.Copy(n.Others, processFiles(60, 1, "k0sworker.service", "/opt/k0s worker"))
+		l.process = processFiles(70, 60, "containerd.service", "/var/lib/k0s/bin/kubelet --root-dir=/var/lib/kubelet --config=/"+l.configFile)
 		n.Others["opt/k0s"] = "\x00v" + n.Release + ".2+k0s.0\x00"
 		l.flagPlace, l.configPlace = "/"+unit, "spec.workerProfiles"
 		l.writeFlags = func(args []string) {
@@ -122,6 +137,40 @@ func launchByK0s(inFlags bool) distribution {
 		}
 		return l.applyFlags()
 	}
+}
+
+// processFiles returns the files in /proc of a process that is in the cgroup of a service.
+func processFiles(pid, parent int, service, line string) map[string]string {
+	dir, argv := fmt.Sprint("proc/", pid, "/"), strings.Fields(line)
+	name := path.Base(argv[0])
+	return map[string]string{
+		dir + "comm":    name + "\n",
+		dir + "cmdline": strings.Join(argv, "\x00") + "\x00",
+		dir + "cgroup":  "0::/system.slice/" + service + "\n",
+		dir + "stat":    fmt.Sprintf("%d (%s) S %d", pid, name, parent) + strings.Repeat(" 0", 40),
+	}
+}
+
+// launchByEKS has nodeadm generate the kubelet's configuration. It passes --config-dir only if the user data has fields.
+func launchByEKS(hasConfigDir bool) distribution {
+	const file = "etc/kubernetes/kubelet/config.json"
+	return func(n *fakenode.Node) *launcher {
+		generatedConfig(file, "etc/eks/kubelet/environment", "")(n)
+		if hasConfigDir {
+			n.Others[kubeletUnit] = "[Service]\nExecStart=/usr/bin/kubelet --config=/" + file + " --config-dir=/" + file + ".d\n"
+			n.Others[file+".d/40-nodeadm.conf"] = emptyConfig
+		}
+		return nil
+	}
+}
+
+const emptyConfig = "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
+
+var launchByGKE = generatedConfig("home/kubernetes/kubelet-config.yaml", "etc/os-release", "ID=cos\n")
+
+func launchByOpenShift(n *fakenode.Node) *launcher {
+	n.Config["enableSystemLogQuery"] = true
+	return generatedConfig("etc/kubernetes/kubelet.conf", "etc/os-release", "ID=rhcos\n")(n)
 }
 
 // launchByTalos has a release of Talos run the kubelet, with extraConfig and extraArgs.

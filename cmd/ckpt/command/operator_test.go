@@ -134,7 +134,7 @@ func (o *operator) requireNoNewWarning(said advice, warned []string) {
 
 func needsPerson(a assess.Action) bool {
 	isFlagEdit := a.Kind == assess.CorrectConfig && a.Flag != ""
-	return (a.Kind == assess.CorrectConfig && !isFlagEdit) || (a.Kind == assess.Manual && a.Run == "" && !isStop(a))
+	return (a.Kind == assess.CorrectConfig && !isFlagEdit) || (a.Kind == assess.Manual && a.Run == "" && !isStop(a) && !isDelivery(a))
 }
 
 func needsPodList(a assess.Action) bool { return strings.Contains(a.Run, "--pods -") }
@@ -155,7 +155,12 @@ func (o *operator) inTree(kubeletRuns bool, use func(dir string)) {
 		o.T.Fatal(err)
 	}
 	defer os.RemoveAll(dir)
-	o.Write(dir)
+	n := *o.Node
+	if o.launcher != nil && kubeletRuns {
+		n.Others = maps.Clone(n.Others)
+		maps.Copy(n.Others, o.launcher.process)
+	}
+	n.Write(dir)
 	for path, document := range o.attached {
 		err = errors.Join(err, os.WriteFile(path, []byte(toJSON(document)), 0o644))
 	}
@@ -241,7 +246,7 @@ func (o *operator) take(a assess.Action, said advice) {
 			o.check(a, said)
 			return
 		}
-		if isStop(a) || isReload(a) {
+		if isStop(a) || isReload(a) || isDelivery(a) {
 			return
 		}
 		// The other manual command moves a directory away.
@@ -389,7 +394,10 @@ func (o *operator) edit(a assess.Action) {
 	} else if l != nil && file == "" {
 		o.requirePlace(a, l.configPlace)
 		file = l.configFile
-		o.Others[file] = cmp.Or(o.Others[file], "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n")
+		o.Others[file] = cmp.Or(o.Others[file], emptyConfig)
+	}
+	if strings.Contains(a.Text, "a new file also needs apiVersion") {
+		o.Others[file] = emptyConfig
 	}
 	inEnvFile := strings.HasSuffix(file, ".env")
 	if a.Flag != "" && inEnvFile {

@@ -31,8 +31,8 @@ func TestListOfCPUsIsKeptBesideUnusedCgroups(t *testing.T) {
 		"main file": {withUnit("", ""), `in /var/lib/kubelet/config.yaml set kubeReservedCgroup: ""`},
 		"drop-in":   {withUnit("", "kubeReservedCgroup: /other"), `in /etc/kubelet.d/90-site.conf set kubeReservedCgroup: ""`},
 		"flag":      {withUnit("--system-reserved-cgroup=/other", ""), "kubeadm-flags.env set --system-reserved-cgroup="},
-		"EKS": {generatedConfig("etc/kubernetes/kubelet/config.json", "etc/eks/kubelet/environment", ""),
-			`of the NodeConfig in the user data set systemReservedCgroup: ""`},
+		"EKS":       {launchByEKS(true), `99-override.conf set systemReservedCgroup: ""`},
+		"k0s":       {launchByK0s(false), "k0sworker.service set --kube-reserved-cgroup= "},
 	}) {
 		for _, release := range []string{"1.31", "1.36"} { // they merge drop-in files differently
 			t.Run(name+" "+release, func(t *testing.T) {
@@ -60,17 +60,6 @@ func requireListIsKept(o *operator, want string) {
 	o.takeSteps(said)
 	if after, _ := o.verify(); !after.Good {
 		o.T.Errorf("the steps have not helped:\n%s", &o.log)
-	}
-}
-
-// k0s 1.31 and earlier overwrite the kubeReservedCgroup of a worker profile.
-func TestCgroupOfK0sIsEmptiedWhereThatLasts(t *testing.T) {
-	const want = "in the --kubelet-extra-args of /etc/systemd/system/k0sworker.service set --kube-reserved-cgroup=\n"
-	for _, release := range []string{"1.31", "1.32"} {
-		n, dir := nodeWithCgroups(t, release), t.TempDir()
-		launchByK0s(true)(n)
-		n.Write(dir)
-		says(t, "verify --root "+dir, exitBad, want)
 	}
 }
 

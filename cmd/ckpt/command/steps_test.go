@@ -44,6 +44,27 @@ func (o *operator) requireCompleteSteps(said advice) {
 	}
 	o.requireGuardedStarts(said)
 	o.requireReloads(said)
+	o.requireDeliveries(said)
+}
+
+// isDelivery reports whether a step brings an edit of k0s's profile or of EKS's user data to the node.
+func isDelivery(a assess.Action) bool {
+	return a.Kind == assess.Manual && (strings.Contains(a.Text, " has the edit") || strings.Contains(a.Text, "with a new node"))
+}
+
+// requireDeliveries fails unless such a step follows those edits, before anything checks or starts the kubelet.
+func (o *operator) requireDeliveries(said advice) {
+	isPending := false
+	for _, a := range withoutAlternatives(said.Actions) {
+		if isPending && (isStart(a) || isCheck(a) || a.Kind == assess.RunFix) {
+			break
+		}
+		editsSource := strings.Contains(a.Text, "in spec.workerProfiles") || strings.Contains(a.Text, "of the NodeConfig")
+		isPending = editsSource || (isPending && !isDelivery(a))
+	}
+	if isPending {
+		o.T.Errorf("an edit does not reach the node in time:\n%s", &o.log)
+	}
 }
 
 func isReload(a assess.Action) bool { return a.Run == "sudo systemctl daemon-reload" }
@@ -83,7 +104,7 @@ func isCheckOfDevices(a assess.Action) bool {
 func isCordon(a assess.Action) bool { return strings.HasPrefix(a.Run, "kubectl cordon ") }
 
 func isStart(a assess.Action) bool {
-	return (a.Kind == assess.StartService || a.Kind == assess.RestartService) && a.Run == ""
+	return a.Kind == assess.RestartService || (a.Kind == assess.StartService && a.Run == "")
 }
 
 func withoutAlternatives(actions []assess.Action) []assess.Action {
