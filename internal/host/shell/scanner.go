@@ -28,6 +28,8 @@ var (
 	redirection  = regexp.MustCompile(`^[\d&]?[<>]+&?`)
 	hereDocument = regexp.MustCompile(`^<<-?[ \t]*['"\\]?([\w.-]+)['"]?`)
 	mktemp       = regexp.MustCompile(`^\s*(/usr)?(/bin/)?mktemp\b[^;&|\n]*$`)
+	// defaultAssignment matches the inside of ${NAME=value} or ${NAME:=value} with a plain value. Its group is the name.
+	defaultAssignment = regexp.MustCompile(`^([A-Za-z_]\w*):?=[-\w ./]*$`)
 	// variable matches $NAME, ${NAME} and ${NAME:-default}. Its groups are the bare name, the name in braces and the default.
 	variable = regexp.MustCompile(`^\$(?:([A-Za-z_]\w*|[@1-9])|\{([A-Za-z_]\w*|[@1-9])(?::-([\w/.=, -]*))?\})`)
 )
@@ -302,8 +304,8 @@ func (s *scanner) appendValue(value Word, keepSpaces bool) {
 }
 
 // skipUnknownExpansion consumes an expansion that ckpt cannot evaluate: a $ and any (...) or {...} after it. It appends a
-// placeholder for the unknown value to the current word. If the expansion may also assign a variable, as $((n++)) and
-// ${NAME:=value} do, it marks the script as unsupported.
+// placeholder for the unknown value to the current word. ${NAME:=value} makes that variable unknown. If the expansion may
+// assign any other variable, as $((n++)) does, it marks the script as unsupported.
 func (s *scanner) skipUnknownExpansion() {
 	s.take(len("$"))
 	if strings.HasPrefix(s.rest, "(") {
@@ -315,7 +317,9 @@ func (s *scanner) skipUnknownExpansion() {
 	}
 	if strings.HasPrefix(s.rest, "{") {
 		inside := s.takeEnclosed("}")
-		if strings.ContainsAny(inside, "={") { // an assignment, or a nested expansion that may contain one
+		if m := defaultAssignment.FindStringSubmatch(inside); m != nil {
+			s.setVar(m[1], Word{Text: Unknown, File: s.file})
+		} else if strings.ContainsAny(inside, "={") { // an assignment, or a nested expansion that may contain one
 			s.unsupported = true
 		}
 	}
