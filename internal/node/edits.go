@@ -13,7 +13,7 @@ type EditRoute struct {
 	FlagOption, DropIn string
 
 	// Delivery is the step that brings an edit of Source to the node, if the next start does not. {config} stands for the
-	// kubelet's configuration file, and {restart} for the command that restarts its service.
+	// kubelet's configuration file, and {restart} for " with COMMAND", if a command restarts its service.
 	Delivery string
 	// DeliveryCost says what that step takes from running pods, or is "" if they keep running.
 	DeliveryCost string
@@ -34,23 +34,25 @@ var editRoutes = map[string]EditRoute{
 		Source:     "spec.kubelet.config of the NodeConfig in the user data",
 		FlagSource: "spec.kubelet.flags of the NodeConfig in the user data",
 		DropIn:     "99-override.conf",
-		Delivery: "drain the node if its kubelet works. Then replace it with a new node whose user data has all edits, " +
+		Delivery: "drain the node if its kubelet works. Then replace it with a new node whose user data has all edits above, " +
 			"and skip any later step that is about the old node",
 		DeliveryCost: "the node has to be replaced to get the edited user data, which ends its pods. A pod without a controller does not come back",
-		Note:         "to put off the replacement, you can also make the edit in the generated file. That lasts only until the next boot",
+		Note: "to put off the replacement, you can make the edit in the generated file, below /etc/kubernetes/kubelet or /etc/eks/kubelet. " +
+			"That lasts only until the next boot",
 	},
 	"GKE": {
 		Source: "the node pool's system configuration",
-		Note: "on GKE, this edit recreates all nodes of the pool at once, which ends their pods. " +
+		Note: "on GKE, this edit immediately recreates all nodes of the pool, which ends their pods. " +
 			"The system configuration has its own names for fields, and lacks some; " + readAboutEdits,
 	},
 	"k0s": {
 		Source:     "spec.workerProfiles of the k0s configuration",
 		FlagOption: "--kubelet-extra-args",
-		Delivery: "restart the k0s controllers, unless their configuration is dynamic. Then run {restart} on the node until {config} " +
-			"has the edit, which can take two restarts. They restart the kubelet, but not the pods",
-		Note:                "every k0s worker with this profile gets the edit when its service restarts, so check those nodes too",
-		Supervises:            true,
+		Delivery: "restart the k0s controllers, unless their configuration is dynamic. Then restart k0s on the node{restart} " +
+			"until {config} has the edit, which can take two tries. Each try restarts the kubelet, but pods keep running",
+		Note: "every k0s worker with this profile gets the edit when its service restarts, so check those nodes too. " +
+			"A feature gate can also come from spec.featureGates",
+		Supervises: true,
 	},
 	"OpenShift": {
 		Source: "the pool's KubeletConfig or PerformanceProfile",

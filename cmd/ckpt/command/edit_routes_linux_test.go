@@ -46,7 +46,7 @@ func TestEditsReachTheKubelet(t *testing.T) {
 		not      string
 	}{
 		"k0s, undo": {launch: k0s, fields: "cpuManagerPolicy=none",
-			want: []string{extraArgs + "set --cpu-manager-policy=static\n", "daemon-reload", "ckpt verify", restartK0s, "spec.workerProfiles", overrides}},
+			want: []string{extraArgs + "set --cpu-manager-policy=static\n", "daemon-reload", "ckpt verify", restartK0s, overrides + " spec.workerProfiles"}},
 		"k0s without the option": {launch: k0sWithoutOption, fields: "cpuManagerPolicy=none", want: []string{extraArgs, "daemon-reload"}},
 		"k0s, running":           {launch: k0s, fields: "cpuManagerPolicy=none", runs: true, want: []string{extraArgs}, not: "systemctl restart"},
 		"k0s, fix follows": {launch: k0s, question: "--set cpuManagerPolicy=none", runs: true,
@@ -68,13 +68,21 @@ func TestEditsReachTheKubelet(t *testing.T) {
 			want: []string{profile, profile, fetch, "ckpt fix"}, not: extraArgs},
 		"k0s, a second option": {launch: k0sWith("--cpu-manager-policy-options", "full-pcpus-only=true"), runs: true,
 			question: option + "strict-cpu-reservation=true",
-			want:     []string{"remove --cpu-manager-policy-options", `full-pcpus-only: "true" and strict-cpu-reservation: "true"`, "daemon-reload", fetch}},
-		"k0s, no known value": {launch: k0s, fields: "maxPods=-1", want: []string{extraArgs + "correct maxPods", "add --max-pods"}},
+			want:     []string{"remove --cpu-manager-policy-options", "daemon-reload", `{full-pcpus-only: "true", strict-cpu-reservation: "true"}`, fetch}},
+		"k0s, another option": {launch: k0sWith("--cpu-manager-policy-options", "full-pcpu-only=true"),
+			want: []string{"remove full-pcpu-only", "set --cpu-manager-policy-options=full-pcpus-only=true\n"}, not: profile},
+		"k0s, a fault and a change in one map": {launch: k0s, fields: "kubeReserved.ephemeral-storage=1GB", question: "--set kubeReserved.pid=100",
+			want: []string{"pid=100\n", "pid=100,ephemeral-storage=1G\n"}, not: profile},
+		"k0s, an override would be in the way": {launch: k0s, fields: `cpuManagerPolicyOptions.full-pcpus-only="yes"`,
+			question: "--set cpuManagerPolicy=none", want: []string{fetch, "kubectl drain", profile + "remove cpuManagerPolicyOptions", fetch, "ckpt fix"}},
+		"k0s, no known value": {launch: k0s, fields: "maxPods=-1", want: []string{extraArgs + "set a correct value for maxPods", "add --max-pods"}},
 		"RKE2":                {launch: rke2, fields: "cpuManagerPolicy=none", want: []string{"ckpt verify", "sudo systemctl restart rke2-agent.service"}},
 		"RKE2, running":       {launch: rke2, fields: "cpuManagerPolicy=none", runs: true, not: "systemctl restart"},
 		"k3s":                 {launch: k3s, fields: "cpuManagerPolicy=none", not: "systemctl restart"},
 		"EKS, undo": {launch: eks, fields: "cpuManagerPolicy=none",
-			want: []string{ownDropIn + "set cpuManagerPolicy: static (a new file also needs apiVersion", "spec.kubelet.config", overrides}, not: newNode},
+			want: []string{ownDropIn + "set cpuManagerPolicy: static (a new file also needs apiVersion", overrides + " spec.kubelet.config"}, not: newNode},
+		"EKS, a removal and an undo": {launch: eks, fields: "featureGates.Acme=true cpuManagerPolicy=none",
+			want: []string{userData, userData, newNode}, not: ownDropIn},
 		"EKS, removal": {launch: eks, fields: "featureGates.Acme=true", want: []string{"impact", userData, newNode}},
 		"EKS, a drop-in would merge": {launch: eks, question: `--set kubeReserved={"cpu":"1"}`, runs: true,
 			want: []string{userData + "set kubeReserved", newNode}},
@@ -130,4 +138,13 @@ func TestRestartOfK0sForAProfileIsAnnounced(t *testing.T) {
 	launchByK0s(false)(n)
 	n.Write(dir)
 	says(t, "verify --root "+dir, exitBad, "starts the kubelet before all steps are done")
+}
+
+func TestGoodAnswerWarnsOfAnEditThatDisruptsTheNode(t *testing.T) {
+	n, dir := newFakeNode(t), t.TempDir()
+	n.StartContainers()
+	launchByOpenShift(n)
+	n.Write(dir)
+	says(t, "verify --set maxPods=300 --root "+dir, exitGood, "reboots every node")
+	saysNot(t, "verify --root "+dir, "reboots")
 }

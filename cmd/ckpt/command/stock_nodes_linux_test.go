@@ -171,7 +171,7 @@ func TestWorkloadPartitioning(t *testing.T) {
 			}
 			stockOpenShift(n)
 			_, out, errs := runCkpt("verify", "--root", written(t, n, nil))
-			if strings.Contains(out, "OutOfcpu") != tt.takesCPUs || !strings.Contains(out, " start") {
+			if strings.Contains(out, "OutOfcpu") != tt.takesCPUs || strings.Contains(out, "will not start") || out == "" {
 				t.Errorf("want a start, and a lack of CPUs: %t\n%s%s", tt.takesCPUs, out, errs)
 			}
 		})

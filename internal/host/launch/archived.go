@@ -30,10 +30,6 @@ func (r *Result) Sanitise() {
 	if r.ManualStop != "" {
 		r.ManualStop = manualStop
 	}
-	// Older archives of k0s name its unit file only if that has flags for the kubelet. k0s install always writes this file.
-	if r.Distribution == "k0s" && r.Service != "" && len(r.Args) > 0 && r.FlagFile("--config") == "" {
-		r.Args[0].File = "/etc/systemd/system/" + r.Service
-	}
 	r.maskPaths()
 	// These two fields are short phrases. Only the words that ckpt itself writes into them stay readable.
 	for i, deletion := range r.Deleted {

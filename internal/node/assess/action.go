@@ -72,9 +72,8 @@ type Action struct {
 	choosesFlag bool
 	// wholeFlag is set if Text has a flag with all its keys, which depend on the earlier steps.
 	wholeFlag *wholeFlag
-	// movesToSource is set if the action edits both File and what the node generates the kubelet's settings from. deliversEdit
-	// is set if it brings an edit of that source to the node.
-	movesToSource, deliversEdit bool
+	// deliversEdit is set if the action brings an edit of the source of generated settings to the node.
+	deliversEdit bool
 	// undo takes back a temporary action, such as a drain. It is nil if the action is meant to last.
 	undo *Action
 	// isCordon is set if the action only keeps new pods off the node.

@@ -1,8 +1,8 @@
 package assess
 
 import (
-	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -17,11 +17,11 @@ import (
 // distribution has one.
 func (ed editor) localPlaceOf(field string) config.Place {
 	n, place := ed.Node, ed.placeOf(field)
-	if !n.IsGenerated(place.File) {
+	if !n.IsGenerated(place.File) || ed.editsOnlySource {
 		return place
 	}
 	switch route, flag := n.EditRoute(), config.FlagFor(field); {
-	case route.FlagOption != "" && flag != "" && n.FlagFile(flag) != "":
+	case route.FlagOption != "" && flag != "":
 		return config.Place{Flag: flag}
 	case route.DropIn != "" && n.Source.Dir != nil:
 		return config.Place{File: ed.ownDropIn()}
@@ -38,28 +38,50 @@ func (ed editor) ownDropIn() string {
 	return strings.TrimSuffix(dir.Name, "/") + "/" + name
 }
 
-// hintToOverride returns the end of an instruction that lets the operator choose new values for the fields. It is "" unless
-// one of them has to be added to its local place.
-func (ed editor) hintToOverride(fields ...string) string {
+// hintOnNewFlags returns the end of an instruction that lets the operator choose new values for the fields. It is "" unless
+// the operator has to add a flag for one of them.
+func (ed editor) hintOnNewFlags(fields ...string) string {
 	var flags []string
 	for _, field := range fields {
-		switch local := ed.localPlaceOf(field); {
-		case local == ed.placeOf(field):
-		case local.Flag == "":
-			return "; add a field to that file to override its generated value"
-		default:
+		if local := ed.localPlaceOf(field); local != ed.placeOf(field) {
 			flags = addOnce(flags, local.Flag)
 		}
 	}
-	if flags == nil {
+	switch {
+	case flags == nil:
 		return ""
+	case slices.ContainsFunc(fields, func(field string) bool { return strings.Contains(field, ".") }):
+		return "; for that, add " + strings.Join(flags, " or ") + ", with all keys that the field has now"
 	}
-	return "; to override a generated field, add " + strings.Join(flags, " or ") + " with the field's whole value"
+	return "; for that, add " + strings.Join(flags, " or ")
 }
 
 // editsSource reports whether an action edits what the node generates the kubelet's settings from.
 func (ed editor) editsSource(a Action) bool {
-	return a.editsSettings() && ed.Node.EditRoute().Source != "" && (a.File == "" || a.movesToSource)
+	route := ed.Node.EditRoute()
+	editsOption := route.FlagOption != "" && (a.Flag != "" || a.choosesFlag)
+	return a.editsSettings() && route.Source != "" && a.File == "" && !editsOption
+}
+
+// withOptionsInSource is for a node that passes each flag only once. If the actions leave several options in a flag that takes
+// only one, it adds the steps that move these options to the source.
+func (ed editor) withOptionsInSource(actions []Action) []Action {
+	const field = "cpuManagerPolicyOptions"
+	flag, route := config.FlagFor(field), ed.Node.EditRoute()
+	line := lineAfter(ed.Node.OwnSource.Line, inOrder(slices.Clone(actions)))
+	if route.FlagOption == "" || !line.Repeats(flag) {
+		return actions
+	}
+	var options []string
+	for _, item := range line.KeptItems(flag, "") {
+		name, value, _ := strings.Cut(item, "=")
+		options = append(options, name+": "+strconv.Quote(value))
+	}
+	remove, where := editAction(ed.Node, RemoveConfig, config.Place{Flag: flag}, field, "null")
+	remove.Text = "in " + where + " remove " + flag + ", because it can have only one option"
+	move := Action{Kind: CorrectConfig, Field: field, Text: "in " + route.Source + " set " + field + ": {" + strings.Join(options, ", ") + "}"}
+	editsOptions := func(a Action) bool { return a.Flag == flag && !a.Instead && !a.preparesDrain() }
+	return append(slices.DeleteFunc(slices.Clone(actions), editsOptions), remove, move)
 }
 
 // withDelivery returns the ordered actions with what it takes for their edits to reach the node: the header of a new drop-in, and
@@ -85,7 +107,10 @@ func (ed editor) withDelivery(actions []Action) (all []Action) {
 			if n.Source.Main != nil {
 				file = n.Source.Main.Name
 			}
-			restart := cmp.Or(restartCommand(n), "the command that restarts the service")
+			restart := restartCommand(n)
+			if restart != "" {
+				restart = " with " + restart
+			}
 			text := strings.NewReplacer("{config}", file, "{restart}", restart).Replace(n.EditRoute().Delivery)
 			all = append(all, Action{Kind: Manual, Text: text, when: a.when, deliversEdit: true})
 			needsDelivery = false
@@ -145,10 +170,10 @@ func (ed editor) notesOnEdits(actions []Action) (notes []string) {
 		notes = addOnce(notes, route.Note)
 	}
 	overridesSource := func(a Action) bool {
-		isInOption := route.FlagOption != "" && a.File != "" && a.File == ed.Node.FlagFile(a.Flag)
+		isInOption := route.FlagOption != "" && !ed.editsSource(a) && a.File == ed.Node.FlagFile(a.Flag)
 		isInDropIn := route.DropIn != "" && ed.Node.Source.Dir != nil && strings.HasPrefix(a.File, ed.Node.Source.Dir.Name)
 		setsValue := a.Kind == SetConfig || (a.Kind == CorrectConfig && (a.Field != "" || a.makesRoom))
-		return setsValue && !a.movesToSource && (isInOption || isInDropIn)
+		return setsValue && (isInOption || isInDropIn)
 	}
 	if !slices.ContainsFunc(actions, overridesSource) {
 		return notes
@@ -156,5 +181,6 @@ func (ed editor) notesOnEdits(actions []Action) (notes []string) {
 	if route.FlagOption != "" {
 		notes = append(notes, "write "+route.FlagOption+" only once, with all flags in one quoted value: "+route.FlagOption+`="FLAG FLAG"`)
 	}
-	return append(notes, "for other and future nodes, make the same change in "+route.Source+". On this node, the local setting overrides that source")
+	return append(notes, "on this node, the local setting overrides "+route.Source+
+		". For other and future nodes, make the same change there, but first check each node with ckpt verify --set")
 }

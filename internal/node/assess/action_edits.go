@@ -22,18 +22,11 @@ type editor struct{ *Scenario }
 // distribution setting in which the change will not be overwritten. A place on the node is preferred.
 func (ed editor) set(field, value string) Action {
 	place, local := ed.placeOf(field), ed.localPlaceOf(field)
-	if local == place {
-		return ed.setAt(place, field, value)
-	}
-	// A new flag would copy a refused key of the same map, so that removing the key from the file no longer helps.
-	group, _, _ := strings.Cut(field, ".")
-	isOtherKey := func(p problem.Problem) bool { return p.Field != field && strings.HasPrefix(p.Field, group+".") }
-	copiesFault := local.Flag != "" && slices.ContainsFunc(ed.startProblems(), isOtherKey)
 	edit := config.Edit{Place: place, Field: field, Value: strings.Trim(value, `"`)}
-	if copiesFault || !ed.Node.Source.CanOverride(edit, local, ed.Start.Release) {
-		return ed.setAt(place, field, value)
+	if local != place && ed.Node.Source.CanOverride(edit, local, ed.Start.Release) {
+		place = local
 	}
-	return ed.setAt(local, field, value)
+	return ed.setAt(place, field, value)
 }
 
 // setAt returns the action that sets a configuration field to a YAML value in the given file or flag. That place need
@@ -51,8 +44,10 @@ func (ed editor) setAt(place config.Place, field, value string) Action {
 		a.Text = ed.bottlerocketInstruction(a)
 		a.Flag = "" // the operator changes the setting, not a flag that is generated from it
 	case isFlag && nested && ed.Node.EditRoute().FlagOption != "": // a second occurrence of the flag would replace the first
-		a.edit.Initial = ed.Node.Source.InitialValue(*a.edit, ed.Start.Release)
 		line := ed.Node.OwnSource.Line
+		if line.Flag(a.Flag) == "" {
+			a.edit.Initial = ed.Node.Source.InitialValue(*a.edit, ed.Start.Release)
+		}
 		a.wholeFlag = &wholeFlag{line, a.editLine(line).Flag(a.Flag)}
 		a.Text = fmt.Sprintf("in %s set %s", where, a.wholeFlag.text)
 	case isFlag && nested: // "set cpu=1 in --kube-reserved", even in a list of flags, because only one key changes
@@ -108,22 +103,10 @@ func (ed editor) remove(field string) Action {
 // withHintToRepeat tells the operator to repeat --cpu-manager-policy-options if the edit leaves several options in that flag.
 // The kubelet does not split its value at commas.
 func (ed editor) withHintToRepeat(a Action) Action {
-	if a.Flag == "" || !a.editLine(ed.Node.Source.Line).Repeats(a.Flag) {
-		return a
+	mayRepeat := ed.Node.EditRoute().FlagOption == "" // otherwise see withOptionsInSource
+	if a.Flag != "" && mayRepeat && a.editLine(ed.Node.Source.Line).Repeats(a.Flag) {
+		a.Text += "; that flag takes only one option, so repeat the flag for each option, or move all options to the configuration"
 	}
-	if route := ed.Node.EditRoute(); route.FlagOption != "" { // a flag cannot be repeated there
-		var options []string
-		for _, item := range a.editLine(ed.Node.Source.Line).KeptItems(a.Flag, "") {
-			name, value, _ := strings.Cut(item, "=")
-			options = append(options, name+": "+strconv.Quote(value))
-		}
-		where, _ := persistentLocation(ed.Node, config.Place{Flag: a.Flag})
-		a.Text = fmt.Sprintf("in %s remove %s, which takes only one option; instead, in %s under cpuManagerPolicyOptions set %s",
-			where, a.Flag, route.Source, words.And(options...))
-		a.wholeFlag, a.movesToSource = nil, true
-		return a
-	}
-	a.Text += "; that flag takes only one option, so repeat the flag for each option, or move all options to the configuration"
 	return a
 }
 
@@ -165,8 +148,8 @@ func persistentLocation(n *node.Snapshot, place config.Place) (where, file strin
 	file = fileOfPlace(n, place)
 	route := n.EditRoute()
 	switch {
-	case file != "" && place.Flag != "" && route.FlagOption != "":
-		return "the " + route.FlagOption + " of " + file, file
+	case place.Flag != "" && route.FlagOption != "": // older archives may lack the file
+		return "the " + route.FlagOption + " of " + cmp.Or(file, "the node's service"), file
 	case file != "" && !n.IsGenerated(file):
 		return file, file
 	case place.Flag != "" && route.FlagSource != "":
@@ -300,16 +283,14 @@ func (ed editor) manualCorrection(p problem.Problem) Action {
 		}
 		return Action{Kind: CorrectConfig, File: p.File, Text: "correct " + p.File}
 	}
-	place, hint := ed.localPlaceOf(p.Field), ed.hintToOverride(p.Field)
-	switch {
-	case p.Cause == problem.BadValue: // the problem names the file that has the value
-		place, hint = config.Place{File: p.File}, ""
-	case p.Field == "":
-		place, hint = ed.placeOf(p.Field), ""
+	place, instruction := ed.placeOf(p.Field), "correct "+cmp.Or(p.Field, "the setting that the kubelet refuses")
+	if p.Cause == problem.BadValue { // the problem names the file that has the value
+		place = config.Place{File: p.File}
+	} else if local := ed.localPlaceOf(p.Field); local != place && p.Field != "" {
+		place, instruction = local, "set a correct value for "+p.Field+ed.hintOnNewFlags(p.Field)
 	}
 	where, file := persistentLocation(ed.Node, place)
-	setting := cmp.Or(p.Field, "the setting that the kubelet refuses")
-	correct := Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " correct " + setting + hint}
+	correct := Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " " + instruction}
 	if place.Flag != "" {
 		return ed.choosingArgument(correct)
 	}

@@ -11,16 +11,20 @@ import (
 
 // FlagsAfter returns the flags that describe the node once the steps are taken.
 func FlagsAfter(f NodeFlags, steps []Action) NodeFlags {
-	edits := filter(steps, func(a Action) bool { return a.editLine != nil && !a.Instead })
-	if f.Kubelet == nil || len(edits) == 0 {
-		return f
+	if f.Kubelet != nil {
+		f.Kubelet = new(lineAfter(*f.Kubelet, steps))
 	}
-	line := *f.Kubelet
-	for _, a := range edits {
-		line = a.editLine(line)
-	}
-	f.Kubelet = &line
 	return f
+}
+
+// lineAfter returns the kubelet's command line once the steps are taken.
+func lineAfter(line config.Line, steps []Action) config.Line {
+	for _, a := range steps {
+		if a.editLine != nil && !a.Instead {
+			line = a.editLine(line)
+		}
+	}
+	return line
 }
 
 // A wholeFlag is the flag in an instruction that changes one of its keys, but shows them all.
@@ -32,8 +36,7 @@ type wholeFlag struct {
 // after returns a copy of the action, whose ckpt command or whole flag describes the node once the steps are taken.
 func (a Action) after(steps []Action) Action {
 	if old := a.wholeFlag; old != nil {
-		line := *FlagsAfter(NodeFlags{Kubelet: &old.line}, steps).Kubelet
-		a.wholeFlag = &wholeFlag{old.line, a.editLine(line).Flag(a.Flag)}
+		a.wholeFlag = &wholeFlag{old.line, a.editLine(lineAfter(old.line, steps)).Flag(a.Flag)}
 		a.Text = strings.Replace(a.Text, old.text, a.wholeFlag.text, 1)
 	}
 	if a.ckpt == nil || a.ckpt.precedesSteps {

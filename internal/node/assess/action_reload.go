@@ -30,7 +30,7 @@ func (cmd commands) editsUnit(a Action) bool {
 	isEdit := a.editsSettings() || a.isManualEdit
 	// If no file is named for a flag, the operator may well put it into the unit.
 	hasNoFileForFlag := (a.Flag != "" && a.File == "") || (a.choosesFlag && cmd.Node.FlagFile(a.Flag) == "")
-	isFlagOfUnit := hasNoFileForFlag && cmd.Node.Service != "" && cmd.Node.GeneratedFrom == ""
+	isFlagOfUnit := hasNoFileForFlag && cmd.Node.Service != "" && (cmd.Node.GeneratedFrom == "" || cmd.Node.EditRoute().FlagOption != "")
 	return isEdit && !a.Instead && (node.IsUnitFile(a.File) || isFlagOfUnit)
 }
 

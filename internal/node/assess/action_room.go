@@ -52,7 +52,7 @@ func (ed editor) makeRoom(resource kubelet.ResourceName) (a Action, fields []str
 		}
 	}
 	a.Text = "make room for the pods: in " + strings.Join(places, " or ") + " " + instruction + " (" + strings.Join(fields, ", ") + ")" + remark
-	a.Text += ed.hintToOverride(fields...)
+	a.Text += ed.hintOnNewFlags(fields...)
 	if resource == "memory" && settings.StaticMemory() {
 		return ed.choosing(a, append(fields, "reservedMemory")...), fields
 	}

@@ -278,7 +278,11 @@ func (an answerer) whatNodeAdds() string {
 // release changes.
 func (an answerer) notesOnPlannedChange() (notes []string) {
 	var noOtherActions []Action
-	flagEdits := filter(an.edit.settingActions(noOtherActions), func(a Action) bool { return an.Node.Source.Place(a.Field).Flag != "" })
+	edits := an.edit.settingActions(noOtherActions)
+	if route := an.Node.EditRoute(); route.Delivery == "" && slices.ContainsFunc(edits, an.edit.editsSource) {
+		notes = addOnce(notes, route.Note) // such an edit disrupts the node by itself
+	}
+	flagEdits := filter(edits, func(a Action) bool { return an.Node.Source.Place(a.Field).Flag != "" })
 	for _, a := range withEditedFlags(flagEdits) {
 		notes = append(notes, "a flag overrides the configuration file: "+a.Text)
 	}

@@ -43,6 +43,8 @@ type Options struct {
 	plansFix bool
 	// plansLoss is set for the answer above the plan of ckpt fix --allow-loss. That plan names the harm of a repair itself.
 	plansLoss bool
+	// editsOnlySource keeps the advice from overriding a generated file on the node.
+	editsOnlySource bool
 }
 
 // NodeFlags are the flags with which a suggested command reads the same node.

@@ -29,35 +29,6 @@ func (out *solution) addChecks(t *trial) {
 	}
 }
 
-// withEditsApplied returns the ordered actions with the steps that make their edits count, apart from a reload of systemd.
-func (x *search) withEditsApplied(actions []Action) []Action {
-	actions = x.node.edit.withDelivery(actions)
-	if x.node.Node.EditRoute().Supervises && x.mayRestartByItself() {
-		return x.node.command.withServiceRestart(actions)
-	}
-	return actions
-}
-
-// addNotesOnEdits adds what the operator must know about the places that the plan t edits.
-func (out *solution) addNotesOnEdits(t *trial) {
-	edit := t.search.node.edit
-	for _, text := range edit.notesOnEdits(out.actions) {
-		out.addNote(text)
-	}
-	if !slices.ContainsFunc(out.actions, func(a Action) bool { return !a.Instead && edit.editsSource(a) }) {
-		return
-	}
-	switch route := edit.Node.EditRoute(); {
-	case route.DeliveryCost != "":
-		out.simulated = false
-		out.costs = append(out.costs, route.DeliveryCost)
-	case route.Supervises && t.firstRiskyStart(out.actions) != never:
-		out.simulated = false
-		out.addNote("the restart that fetches the edit starts the kubelet before all steps are done, so running pods may be affected. " +
-			"If the kubelet has started, check the node again before you go on")
-	}
-}
-
 // withFixAfterEviction adds ckpt fix to actions that evict the pods of a damaged file, but leave the file as it is. A
 // restart would be harmless then, but the check before it would have a bad answer. ckpt fix replaces that check.
 func (t *trial) withFixAfterEviction(actions []Action, needsPodList bool) []Action {

@@ -46,6 +46,9 @@ func (x *search) solve() solution {
 	if best == nil {
 		best = x.leftToOperator()
 	}
+	if atSource := x.searchAtSource(best); atSource != nil {
+		return atSource.solve()
+	}
 	if out, blamed := x.adviceOnBadSettings(best); blamed {
 		return out
 	}
@@ -162,6 +165,7 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 	unchangedNode := t.search.node
 	withoutFix := slices.DeleteFunc(t.actions(), Action.isFix)
 	out.actions = slices.Concat(asUsersChanges(unchangedNode.edit.settingActions(withoutFix)), withoutFix, fix)
+	out.actions = unchangedNode.edit.withOptionsInSource(out.actions)
 	out.actions = append(out.actions, unchangedNode.command.pendingReload(out.actions)...)
 	// ckpt fix checks the node again by itself. Without it, a separate step has to do that with the list of pods.
 	if fix == nil && len(withoutFix) > 0 && t.isPodListWorthAsking() && !unchangedNode.mayLackAPIServer() {

@@ -36,8 +36,7 @@ func (s Source) CanOverride(e Edit, to Place, release string) bool {
 // InitialValue returns the value for [Edit.Initial], with which a new flag keeps the other keys of the files. It is "" unless
 // the edit sets one key in a flag that replaces a whole map.
 func (s Source) InitialValue(e Edit, release string) string {
-	// Each planned value gets an edit of its own. A key that is planned to go must not be copied.
-	s.changes = slices.DeleteFunc(slices.Clone(s.changes), func(c change) bool { return c.value != nil })
+	s.changes = nil // each planned change gets an edit of its own
 	return s.mapAfter(e, release)
 }
 
