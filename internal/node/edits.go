@@ -35,7 +35,7 @@ var editRoutes = map[string]EditRoute{
 		FlagSource: "spec.kubelet.flags of the NodeConfig in the user data",
 		DropIn:     "99-override.conf",
 		Delivery: "drain the node if its kubelet works. Then replace it with a new node whose user data has all edits above, " +
-			"and skip any later step that is about the old node",
+			"and the settings of any drop-ins of your own. Skip any later step that is about the old node",
 		DeliveryCost: "the node has to be replaced to get the edited user data, which ends its pods. A pod without a controller does not come back",
 		Note: "to put off the replacement, you can make the edit in the generated file, below /etc/kubernetes/kubelet or /etc/eks/kubelet. " +
 			"That lasts only until the next boot",

@@ -56,7 +56,8 @@ func TestEditsReachTheKubelet(t *testing.T) {
 		"k0s, a key of a map": {launch: k0s, fields: "kubeReserved.ephemeral-storage=1GB",
 			want: []string{"set --kube-reserved=ephemeral-storage=1G,memory=1948Mi\n"}},
 		"k0s, two keys": {launch: k0s, question: "--set kubeReserved.pid=100 --set kubeReserved.cpu=1 --set reservedSystemCPUs=0-3", runs: true,
-			want: []string{"set --kube-reserved=memory=1948Mi,pid=100\n", "set --kube-reserved=memory=1948Mi,pid=100,cpu=1\n"}},
+			want: []string{"set --kube-reserved=memory=1948Mi,pid=100\n", "set --kube-reserved=memory=1948Mi,pid=100,cpu=1\n",
+				"restart the kubelet (" + restartK0s}},
 		"k0s, a key goes": {launch: k0s, fields: `kubeReserved.pid="9"`, runs: true,
 			question: "--set kubeReserved.pid=null --set kubeReserved.cpu=1 --set reservedSystemCPUs=0-3",
 			want:     []string{profile + "under kubeReserved remove pid", profile + "under kubeReserved set cpu", fetch}, not: "--kube-reserved"},
@@ -75,7 +76,7 @@ func TestEditsReachTheKubelet(t *testing.T) {
 			want: []string{"pid=100\n", "pid=100,ephemeral-storage=1G\n"}, not: profile},
 		"k0s, an override would be in the way": {launch: k0s, fields: `cpuManagerPolicyOptions.full-pcpus-only="yes"`,
 			question: "--set cpuManagerPolicy=none", want: []string{fetch, "kubectl drain", profile + "remove cpuManagerPolicyOptions", fetch, "ckpt fix"}},
-		"k0s, no known value": {launch: k0s, fields: "maxPods=-1", want: []string{extraArgs + "set a correct value for maxPods", "add --max-pods"}},
+		"k0s, no known value": {launch: k0s, fields: "maxPods=-1", want: []string{extraArgs + "add --max-pods with a correct value"}},
 		"RKE2":                {launch: rke2, fields: "cpuManagerPolicy=none", want: []string{"ckpt verify", "sudo systemctl restart rke2-agent.service"}},
 		"RKE2, running":       {launch: rke2, fields: "cpuManagerPolicy=none", runs: true, not: "systemctl restart"},
 		"k3s":                 {launch: k3s, fields: "cpuManagerPolicy=none", not: "systemctl restart"},
@@ -147,4 +148,23 @@ func TestGoodAnswerWarnsOfAnEditThatDisruptsTheNode(t *testing.T) {
 	n.Write(dir)
 	says(t, "verify --set maxPods=300 --root "+dir, exitGood, "reboots every node")
 	saysNot(t, "verify --root "+dir, "reboots")
+}
+
+func TestGoodAnswerOnK0sKeepsTheOtherOption(t *testing.T) {
+	n, dir := newFakeNode(t), t.TempDir()
+	n.StartContainers()
+	l := launchByK0s(false)(n)
+	l.flags["--cpu-manager-policy-options"] = "full-pcpus-only=true"
+	l.applyFlags()
+	n.Write(dir)
+	says(t, "verify --set cpuManagerPolicyOptions.distribute-cpus-across-numa=true --root "+dir, exitGood, "move all options")
+}
+
+func TestDropInWithoutHeaderNeedsNoNewNode(t *testing.T) {
+	n, dir := newFakeNode(t), t.TempDir()
+	launchByEKS(true)(n)
+	n.Others["etc/kubernetes/kubelet/config.json.d/99-override.conf"] = "maxPods: 50\n"
+	n.Write(dir)
+	says(t, "verify --set reservedSystemCPUs=0 --root "+dir, exitBad, "99-override.conf set reservedSystemCPUs")
+	saysNot(t, "verify --set reservedSystemCPUs=0 --root "+dir, "new node")
 }

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,13 +48,10 @@ func (ed editor) hintOnNewFlags(fields ...string) string {
 			flags = addOnce(flags, local.Flag)
 		}
 	}
-	switch {
-	case flags == nil:
+	if flags == nil {
 		return ""
-	case slices.ContainsFunc(fields, func(field string) bool { return strings.Contains(field, ".") }):
-		return "; for that, add " + strings.Join(flags, " or ") + ", with all keys that the field has now"
 	}
-	return "; for that, add " + strings.Join(flags, " or ")
+	return "; for that, add " + strings.Join(flags, " or ") + " with the field's whole value"
 }
 
 // editsSource reports whether an action edits what the node generates the kubelet's settings from.
@@ -64,7 +62,7 @@ func (ed editor) editsSource(a Action) bool {
 }
 
 // withOptionsInSource is for a node that passes each flag only once. If the actions leave several options in a flag that takes
-// only one, it adds the steps that move these options to the source.
+// only one, it replaces the edits of that flag with steps that move the options to the source.
 func (ed editor) withOptionsInSource(actions []Action) []Action {
 	const field = "cpuManagerPolicyOptions"
 	flag, route := config.FlagFor(field), ed.Node.EditRoute()
@@ -78,8 +76,8 @@ func (ed editor) withOptionsInSource(actions []Action) []Action {
 		options = append(options, name+": "+strconv.Quote(value))
 	}
 	remove, where := editAction(ed.Node, RemoveConfig, config.Place{Flag: flag}, field, "null")
-	remove.Text = "in " + where + " remove " + flag + ", because it can have only one option"
-	move := Action{Kind: CorrectConfig, Field: field, Text: "in " + route.Source + " set " + field + ": {" + strings.Join(options, ", ") + "}"}
+	remove.Text = "in " + where + " remove " + flag + ", because that flag can pass only one option"
+	move := ed.setAt(config.Place{}, field, "{"+strings.Join(options, ", ")+"}")
 	editsOptions := func(a Action) bool { return a.Flag == flag && !a.Instead && !a.preparesDrain() }
 	return append(slices.DeleteFunc(slices.Clone(actions), editsOptions), remove, move)
 }
@@ -119,30 +117,28 @@ func (ed editor) withDelivery(actions []Action) (all []Action) {
 	return all
 }
 
-// withServiceRestart is for a failing kubelet whose supervisor keeps starting it with the old settings. It returns the ordered
-// actions with a restart of the service after the edits, unless ckpt fix or another step starts the service anyway.
-func (cmd commands) withServiceRestart(actions []Action) (all []Action) {
+// withServiceRestart is for a supervisor that starts the kubelet with the old settings until its service is restarted. It returns
+// the ordered actions with that restart as the way to start the kubelet after an edit. A failing kubelet gets the restart as a
+// step of its own, unless ckpt fix or another step starts the service anyway.
+func (cmd commands) withServiceRestart(actions []Action, isFailing bool) (all []Action) {
 	restart := Action{Kind: RestartService, Text: "restart the kubelet's service", Run: restartCommand(cmd.Node)}
-	isEdited := false
-	for i, a := range actions {
+	isEdited, isStopped := false, false // since the service last started
+	for _, a := range actions {
 		switch {
 		case a.Instead:
-		case a.phase() == halting, a.Kind == RunFix, a.Kind == RestartService, a.deliversEdit:
-			return append(all, actions[i:]...)
-		case a.isStart():
-			if isEdited { // a plain start does nothing, because the service is active
-				a.Text += ", by restarting its service"
-				if restart.Run != "" {
-					a.Text += ": " + restart.Run
-				}
-			}
-			return slices.Concat(all, []Action{a}, actions[i+1:])
+		case a.phase() == halting:
+			isStopped = true
 		case a.editsSettings():
 			isEdited = true
+		case a.isStart(), a.Kind == RunFix, a.deliversEdit:
+			if a.isStart() && isEdited && !isStopped {
+				a.Text += " (" + cmp.Or(restart.Run, restart.Text) + ")"
+			}
+			isEdited, isStopped, isFailing = false, false, false
 		}
 		all = append(all, a)
 	}
-	if !isEdited {
+	if !isEdited || !isFailing || isStopped {
 		return all
 	}
 	switch {
@@ -178,7 +174,7 @@ func (ed editor) notesOnEdits(actions []Action) (notes []string) {
 	if !slices.ContainsFunc(actions, overridesSource) {
 		return notes
 	}
-	if route.FlagOption != "" {
+	if route.FlagOption != "" && ed.Node.Service != "" { // an OpenRC script has other rules for quotes
 		notes = append(notes, "write "+route.FlagOption+" only once, with all flags in one quoted value: "+route.FlagOption+`="FLAG FLAG"`)
 	}
 	return append(notes, "on this node, the local setting overrides "+route.Source+

@@ -48,7 +48,7 @@ func (ed editor) setAt(place config.Place, field, value string) Action {
 		if line.Flag(a.Flag) == "" {
 			a.edit.Initial = ed.Node.Source.InitialValue(*a.edit, ed.Start.Release)
 		}
-		a.wholeFlag = &wholeFlag{line, a.editLine(line).Flag(a.Flag)}
+		a.wholeFlag = a.wholeFlagAfter(line, nil)
 		a.Text = fmt.Sprintf("in %s set %s", where, a.wholeFlag.text)
 	case isFlag && nested: // "set cpu=1 in --kube-reserved", even in a list of flags, because only one key changes
 		a.Text = fmt.Sprintf("in %s set %s in %s", where, config.FlagPair(a.Flag, key, a.Value), a.Flag)
@@ -103,7 +103,7 @@ func (ed editor) remove(field string) Action {
 // withHintToRepeat tells the operator to repeat --cpu-manager-policy-options if the edit leaves several options in that flag.
 // The kubelet does not split its value at commas.
 func (ed editor) withHintToRepeat(a Action) Action {
-	mayRepeat := ed.Node.EditRoute().FlagOption == "" // otherwise see withOptionsInSource
+	mayRepeat := ed.Node.EditRoute().FlagOption == "" // otherwise see wholeFlagAfter
 	if a.Flag != "" && mayRepeat && a.editLine(ed.Node.Source.Line).Repeats(a.Flag) {
 		a.Text += "; that flag takes only one option, so repeat the flag for each option, or move all options to the configuration"
 	}
@@ -287,7 +287,10 @@ func (ed editor) manualCorrection(p problem.Problem) Action {
 	if p.Cause == problem.BadValue { // the problem names the file that has the value
 		place = config.Place{File: p.File}
 	} else if local := ed.localPlaceOf(p.Field); local != place && p.Field != "" {
-		place, instruction = local, "set a correct value for "+p.Field+ed.hintOnNewFlags(p.Field)
+		place, instruction = local, "add "+cmp.Or(local.Flag, p.Field)+" with a correct value"
+		if group, key, nested := local.Split(p.Field); nested && local.Flag != "" {
+			instruction += " for " + key + ", and with the other keys of " + group
+		}
 	}
 	where, file := persistentLocation(ed.Node, place)
 	correct := Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " " + instruction}

@@ -33,10 +33,20 @@ type wholeFlag struct {
 	text string      // such as --kube-reserved=cpu=1,memory=1Gi
 }
 
+// wholeFlagAfter returns the flag that the action leaves in line, once the earlier steps are taken.
+func (a Action) wholeFlagAfter(line config.Line, earlier []Action) *wholeFlag {
+	edited := a.editLine(lineAfter(line, earlier))
+	text := edited.Flag(a.Flag)
+	if edited.Repeats(a.Flag) {
+		text += " (that flag can pass only one option, so to keep the others, move all options to the configuration)"
+	}
+	return &wholeFlag{line, text}
+}
+
 // after returns a copy of the action, whose ckpt command or whole flag describes the node once the steps are taken.
 func (a Action) after(steps []Action) Action {
 	if old := a.wholeFlag; old != nil {
-		a.wholeFlag = &wholeFlag{old.line, a.editLine(lineAfter(old.line, steps)).Flag(a.Flag)}
+		a.wholeFlag = a.wholeFlagAfter(old.line, steps)
 		a.Text = strings.Replace(a.Text, old.text, a.wholeFlag.text, 1)
 	}
 	if a.ckpt == nil || a.ckpt.precedesSteps {

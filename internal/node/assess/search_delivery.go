@@ -2,35 +2,35 @@ package assess
 
 import "slices"
 
-// searchAtSource returns a search that overrides no generated file, if that has to replace the plan t. Otherwise it returns nil.
+// withoutNeedlessOverrides returns the plan to advise in place of t, which may override generated files on the node. That is
+// normally t itself.
 //
-// A plan that edits the source makes all its edits there. A local setting could hide an edit of the source, and a new node
-// would lack it. The source is also used if local settings cannot solve as much.
-func (x *search) searchAtSource(t *trial) *search {
+// If t also edits the source, the result is a plan without new overrides. An override could hide the edit of the source, and a new
+// node would lack it. Such a plan is also preferred if it solves more problems than t.
+func (t *trial) withoutNeedlessOverrides() *trial {
+	x := t.search
 	route := x.node.Node.EditRoute()
-	if x.node.editsOnlySource || (route.FlagOption == "" && route.DropIn == "") {
-		return nil
+	if route.FlagOption == "" && route.DropIn == "" {
+		return t
+	}
+	shortfall := func(t *trial) int { return t.price().unsolved + t.price().overrides }
+	editsSource := slices.ContainsFunc(t.procedure(), x.node.edit.editsSource)
+	if !editsSource && shortfall(t) == 0 {
+		return t
 	}
 	s := *x.node.Scenario
 	s.editsOnlySource = true
-	if slices.ContainsFunc(t.procedure(), x.node.edit.editsSource) {
-		return newSearch(&s)
+	if atSource := newSearch(&s).cheapestFrom(plan{}); atSource != nil && (editsSource || shortfall(atSource) < shortfall(t)) {
+		return atSource
 	}
-	shortfall := func(t *trial) int { return t.price().unsolved + t.price().overrides }
-	if shortfall(t) == 0 {
-		return nil
-	}
-	if other := newSearch(&s).cheapestFrom(plan{}); other != nil && shortfall(other) < shortfall(t) {
-		return newSearch(&s)
-	}
-	return nil
+	return t
 }
 
 // withEditsApplied returns the ordered actions with the steps that make their edits count, apart from a reload of systemd.
 func (x *search) withEditsApplied(actions []Action) []Action {
 	actions = x.node.edit.withDelivery(actions)
-	if x.node.Node.EditRoute().Supervises && x.mayRestartByItself() {
-		return x.node.command.withServiceRestart(actions)
+	if x.node.Node.EditRoute().Supervises {
+		return x.node.command.withServiceRestart(actions, x.mayRestartByItself())
 	}
 	return actions
 }

@@ -46,9 +46,7 @@ func (x *search) solve() solution {
 	if best == nil {
 		best = x.leftToOperator()
 	}
-	if atSource := x.searchAtSource(best); atSource != nil {
-		return atSource.solve()
-	}
+	best = best.withoutNeedlessOverrides()
 	if out, blamed := x.adviceOnBadSettings(best); blamed {
 		return out
 	}

@@ -26,7 +26,10 @@ func (s Source) CanOverride(e Edit, to Place, release string) bool {
 	// A refused flag would hide all fields, and a planned change would hide the difference between the two edits.
 	s.Line, s.changes = Line{}, nil
 	want, got := s.configAfter(e, release), s.configAfter(override, release)
-	if want.Unreadable || got.Unreadable || len(got.Refusals) > len(want.Refusals) {
+	if want.Unreadable { // another step corrects that file, but a flag may need the file's values now
+		return to.Flag == ""
+	}
+	if got.Unreadable || len(got.Refusals) > len(want.Refusals) {
 		return false
 	}
 	name, _, _ := strings.Cut(e.Field, ".")
