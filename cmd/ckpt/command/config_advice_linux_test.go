@@ -69,7 +69,8 @@ func TestAdviceNamesTheFault(t *testing.T) {
 		{"quotes that reach the kubelet", func(n *fakenode.Node) {
 			*n = *launched(n.T, nil)
 			onRancher("rke2", `cpu-manager-policy="static"`, `system-reserved="cpu=750m"`, `max-pods='90'`)(n)
-		}, "", []string{unquote + "--max-pods", unquote + "--system-reserved", unquote + "--cpu-manager-policy"}},
+		}, "", []string{unquote + "--max-pods", unquote + "--system-reserved", unquote + "--cpu-manager-policy",
+			"sudo ckpt verify", "unless the answer is bad (exit code 1), on the node: sudo systemctl restart rke2-agent.service"}},
 		{"one flag twice", withExtraArgs("--max-pods=a --max-pods=b"), "", []string{remove + "the 1st --max-pods", remove + "the 2nd --max-pods"}},
 		{"stray after an unknown flag", withExtraArgs("--token=Zq40hunterXk -pZq41hunterXk"), "",
 			[]string{inDefaults + "remove --token", remove + "the argument after --token"}},
