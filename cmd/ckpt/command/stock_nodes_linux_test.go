@@ -57,11 +57,7 @@ func nodeOf135(t *testing.T) *fakenode.Node {
 
 // written writes the node into a new directory, whose name is short enough for a socket. process is nil if the kubelet is down.
 func written(t *testing.T, n *fakenode.Node, process map[string]string) string {
-	dir, err := os.MkdirTemp("", "n")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
+	dir := socketDir(t)
 	maps.Copy(n.Others, process)
 	n.Write(dir)
 	if process != nil {

@@ -70,9 +70,9 @@ type Action struct {
 	// editLine makes the action's edit in the kubelet's command line. If the operator chooses that edit, choosesFlag is set instead.
 	editLine    func(config.Line) config.Line
 	choosesFlag bool
-	// wholeFlag is set if Text has a flag with all its keys, which depend on the earlier steps.
+	// wholeFlag is set if Text shows a flag with all its keys. Earlier steps can change those keys.
 	wholeFlag *wholeFlag
-	// deliversEdit is set if the action brings an edit of the source of generated settings to the node.
+	// deliversEdit is set if the action applies an edit that was made outside the node, such as in a k0s worker profile.
 	deliversEdit bool
 	// undo takes back a temporary action, such as a drain. It is nil if the action is meant to last.
 	undo *Action

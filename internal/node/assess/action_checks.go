@@ -104,15 +104,22 @@ func (g startGuard) finalCheck(earlier []Action) Action {
 func (cmd commands) stopUnit() Action {
 	a := Action{Kind: Manual, Text: "stop the kubelet's service", when: halting, undo: new(cmd.startAction())}
 	a.note = "a failing kubelet is restarted every few seconds, so without the stop it could start before the other steps are done"
-	switch {
+	switch stop := serviceCommand(cmd.Node, "stop"); {
 	case cmd.lacksLiveEvidence(): // the kubelet may still be working with its earlier settings
 		a.Text = "stop the kubelet's service if it is failing"
-	case cmd.Node.Service != "" && cmd.Node.ManualStop == "":
-		a.Run = "sudo systemctl stop " + termtext.ShellWord(cmd.Node.Service)
-		a.Text = a.Run
+	case stop != "":
+		a.Run, a.Text = stop, stop
 	}
 	a.Text = cmd.whereToStep(inNodeShell) + a.Text
 	return a
+}
+
+// serviceCommand returns the systemctl command for the kubelet's service, or "" if systemd does not run that service.
+func serviceCommand(n *node.Snapshot, verb string) string {
+	if n.Service == "" || n.ManualStop != "" {
+		return ""
+	}
+	return "sudo systemctl " + verb + " " + termtext.ShellWord(n.Service)
 }
 
 // check returns the run of ckpt verify for the whole node, as its kubelet will really start. It never repeats --set, --gates or

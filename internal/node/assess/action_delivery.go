@@ -6,9 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // Where a distribution generates the kubelet's settings, an edit may not count at the kubelet's next start. This file prefers
@@ -21,11 +19,11 @@ func (ed editor) localPlaceOf(field string) config.Place {
 	if !n.IsGenerated(place.File) || ed.editsOnlySource {
 		return place
 	}
-	switch route, flag := n.EditRoute(), config.FlagFor(field); {
-	case route.FlagOption != "" && flag != "":
+	if flag := config.FlagFor(field); flag != "" && n.EditRoute().FlagOption != "" {
 		return config.Place{Flag: flag}
-	case route.DropIn != "" && n.Source.Dir != nil:
-		return config.Place{File: ed.ownDropIn()}
+	}
+	if dropIn := ed.ownDropIn(); dropIn != "" {
+		return config.Place{File: dropIn}
 	}
 	return place
 }
@@ -65,9 +63,12 @@ func (ed editor) editsSource(a Action) bool {
 // only one, it replaces the edits of that flag with steps that move the options to the source.
 func (ed editor) withOptionsInSource(actions []Action) []Action {
 	const field = "cpuManagerPolicyOptions"
-	flag, route := config.FlagFor(field), ed.Node.EditRoute()
+	if ed.Node.EditRoute().FlagOption == "" {
+		return actions
+	}
+	flag := config.FlagFor(field)
 	line := lineAfter(ed.Node.OwnSource.Line, inOrder(slices.Clone(actions)))
-	if route.FlagOption == "" || !line.Repeats(flag) {
+	if !line.Repeats(flag) {
 		return actions
 	}
 	var options []string
@@ -82,8 +83,8 @@ func (ed editor) withOptionsInSource(actions []Action) []Action {
 	return append(slices.DeleteFunc(slices.Clone(actions), editsOptions), remove, move)
 }
 
-// withDelivery returns the ordered actions with what it takes for their edits to reach the node: the header of a new drop-in, and
-// a step after edits of the source. Edits that bring the kubelet up for a drain get a step of their own.
+// withDelivery takes ordered actions. In each phase that edits the source, it adds a step that brings those edits to the node.
+// It also adds the required header to the first edit of a new drop-in.
 func (ed editor) withDelivery(actions []Action) (all []Action) {
 	n, dropIn := ed.Node, ed.ownDropIn()
 	needsHeader := dropIn != "" && !n.Source.HasFile(dropIn)
@@ -101,27 +102,32 @@ func (ed editor) withDelivery(actions []Action) (all []Action) {
 		needsDelivery = needsDelivery || (ed.editsSource(a) && n.EditRoute().Delivery != "")
 		editsAgain := func(later Action) bool { return !later.Instead && later.phase() == a.phase() && later.editsSettings() }
 		if needsDelivery && !slices.ContainsFunc(actions[i+1:], editsAgain) {
-			file := "the kubelet's configuration file"
-			if n.Source.Main != nil {
-				file = n.Source.Main.Name
-			}
-			restart := restartCommand(n)
-			if restart != "" {
-				restart = " with " + restart
-			}
-			text := strings.NewReplacer("{config}", file, "{restart}", restart).Replace(n.EditRoute().Delivery)
-			all = append(all, Action{Kind: Manual, Text: text, when: a.when, deliversEdit: true})
+			all = append(all, Action{Kind: Manual, Text: ed.deliveryText(), when: a.when, deliversEdit: true})
 			needsDelivery = false
 		}
 	}
 	return all
 }
 
+// deliveryText returns the instruction that brings an edit of the source to the node.
+func (ed editor) deliveryText() string {
+	n := ed.Node
+	file := "the kubelet's configuration file"
+	if n.Source.Main != nil {
+		file = n.Source.Main.Name
+	}
+	restart := serviceCommand(n, "restart")
+	if restart != "" {
+		restart = " with " + restart
+	}
+	return strings.NewReplacer("{config}", file, "{restart}", restart).Replace(n.EditRoute().Delivery)
+}
+
 // withServiceRestart is for a supervisor that starts the kubelet with the old settings until its service is restarted. It returns
 // the ordered actions with that restart as the way to start the kubelet after an edit. A failing kubelet gets the restart as a
 // step of its own, unless ckpt fix or another step starts the service anyway.
 func (cmd commands) withServiceRestart(actions []Action, isFailing bool) (all []Action) {
-	restart := Action{Kind: RestartService, Text: "restart the kubelet's service", Run: restartCommand(cmd.Node)}
+	restart := Action{Kind: RestartService, Text: "restart the kubelet's service", Run: serviceCommand(cmd.Node, "restart")}
 	isEdited, isStopped := false, false // since the service last started
 	for _, a := range actions {
 		switch {
@@ -151,14 +157,6 @@ func (cmd commands) withServiceRestart(actions []Action, isFailing bool) (all []
 	return inOrder(append(all, restart))
 }
 
-// restartCommand returns the command that restarts the kubelet's service, or "" if systemd does not run that service.
-func restartCommand(n *node.Snapshot) string {
-	if n.Service == "" || n.ManualStop != "" {
-		return ""
-	}
-	return "sudo systemctl restart " + termtext.ShellWord(n.Service)
-}
-
 // notesOnEdits returns what an operator must know about the places that the actions edit.
 func (ed editor) notesOnEdits(actions []Action) (notes []string) {
 	route := ed.Node.EditRoute()
@@ -167,7 +165,7 @@ func (ed editor) notesOnEdits(actions []Action) (notes []string) {
 	}
 	overridesSource := func(a Action) bool {
 		isInOption := route.FlagOption != "" && !ed.editsSource(a) && a.File == ed.Node.FlagFile(a.Flag)
-		isInDropIn := route.DropIn != "" && ed.Node.Source.Dir != nil && strings.HasPrefix(a.File, ed.Node.Source.Dir.Name)
+		isInDropIn := ed.ownDropIn() != "" && strings.HasPrefix(a.File, ed.Node.Source.Dir.Name)
 		setsValue := a.Kind == SetConfig || (a.Kind == CorrectConfig && (a.Field != "" || a.makesRoom))
 		return setsValue && (isInOption || isInDropIn)
 	}

@@ -103,7 +103,7 @@ func (ed editor) remove(field string) Action {
 // withHintToRepeat tells the operator to repeat --cpu-manager-policy-options if the edit leaves several options in that flag.
 // The kubelet does not split its value at commas.
 func (ed editor) withHintToRepeat(a Action) Action {
-	mayRepeat := ed.Node.EditRoute().FlagOption == "" // otherwise see wholeFlagAfter
+	mayRepeat := ed.Node.EditRoute().FlagOption == "" // k0s passes each flag only once
 	if a.Flag != "" && mayRepeat && a.editLine(ed.Node.Source.Line).Repeats(a.Flag) {
 		a.Text += "; that flag takes only one option, so repeat the flag for each option, or move all options to the configuration"
 	}
@@ -148,7 +148,7 @@ func persistentLocation(n *node.Snapshot, place config.Place) (where, file strin
 	file = fileOfPlace(n, place)
 	route := n.EditRoute()
 	switch {
-	case place.Flag != "" && route.FlagOption != "": // older archives may lack the file
+	case place.Flag != "" && route.FlagOption != "": // an archive may not name the service's file
 		return "the " + route.FlagOption + " of " + cmp.Or(file, "the node's service"), file
 	case file != "" && !n.IsGenerated(file):
 		return file, file

@@ -161,7 +161,7 @@ func formatAmount(bytes uint64) string {
 // ApplyOtherSettings is the instruction for a node whose own settings differ from those that flags such as --config describe.
 const ApplyOtherSettings = "give the kubelet the settings that your flags describe"
 
-// configHeader are the two fields that every configuration file of the kubelet needs.
+// configHeader names the two fields that every configuration file of the kubelet needs.
 const configHeader = "apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"
 
 // reloadCommand makes systemd read its units again. Until then, it starts the kubelet with the old command line.

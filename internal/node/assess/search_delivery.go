@@ -2,8 +2,8 @@ package assess
 
 import "slices"
 
-// withoutNeedlessOverrides returns the plan to advise in place of t, which may override generated files on the node. That is
-// normally t itself.
+// withoutNeedlessOverrides returns the plan to advise. That is normally t, whose edits may override generated files with a flag
+// or a drop-in.
 //
 // If t also edits the source, the result is a plan without new overrides. An override could hide the edit of the source, and a new
 // node would lack it. Such a plan is also preferred if it solves more problems than t.

@@ -43,8 +43,8 @@ func (s Source) InitialValue(e Edit, release string) string {
 	return s.mapAfter(e, release)
 }
 
-// mapAfter takes an edit of one key in a flag. It returns the map that the same edit would give in the files, as a value for
-// that flag.
+// mapAfter returns the whole value of a map flag, such as --kube-reserved. The value has the key that e sets, and the other
+// keys of the configuration files.
 func (s Source) mapAfter(e Edit, release string) string {
 	group, _, isKey := e.Place.Split(e.Field)
 	if !isKey || group == "featureGates" { // that flag adds to the gates of the files

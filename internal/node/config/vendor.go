@@ -12,7 +12,7 @@ import (
 type Vendor struct {
 	// Flags and Gates are accepted in addition to those of the release.
 	Flags, Gates []string
-	// Labels are keys of Kubernetes that --node-labels may have in addition to those of the release.
+	// Labels are reserved label keys that the vendor also accepts in --node-labels.
 	Labels []string
 	// AnyGate marks OpenShift's kubelet, which only logs an unknown feature gate. That kubelet also allows more labels, and has
 	// the gate NodeLogQuery on by default.
