@@ -46,6 +46,13 @@ func startedBy(program, service string) layer {
 	return layer{"proc/77/stat": "77 (x) S 66" + strings.Repeat(" 0", 39), "proc/66/comm": program + "\n", "proc/66/cgroup": "0::/system.slice/" + service + "\n"}
 }
 
+// k0sInScript is a running k0s worker that a script of the named service has started.
+func k0sInScript(name, script string) []layer {
+	return []layer{service(name, "ExecStart=/w"), {"w": "#!/bin/sh\n" + script, "opt/k0s": stamped("v1.34.3+k0s.0"), "run/k0s/kubelet/config.yaml": pinning},
+		runs("containerd.service", "/var/lib/k0s/bin/kubelet --root-dir=/var/lib/k0s/kubelet --config=/run/k0s/kubelet/config.yaml"),
+		startedBy("k0s", name+".service")}
+}
+
 func stamped(versions ...string) string { return "\x00" + strings.Join(versions, "\x00") + "\x00" }
 
 // plantLayers makes a node with a kubelet 1.34 that pins CPUs by /etc/k.yaml, and with a
@@ -138,6 +145,11 @@ func TestLaunch(t *testing.T) {
 			{"opt/k0s": stamped("v1.34.3+k0s.0"), "run/k0s/kubelet/config.yaml": pinning}, service("containerd", "ExecStart=/usr/bin/containerd"), enable("containerd"),
 			runs("containerd.service", "/var/lib/k0s/bin/kubelet --root-dir=/var/lib/kubelet --config=/run/k0s/kubelet/config.yaml"), startedBy("k0s", "k0sworker.service")},
 			"1.34 k0sworker.service /var/lib/kubelet /run/k0s/kubelet/config.yaml"},
+		"k0s in rc.local":                 {k0sInScript("rc-local", "/opt/database --daemon\n/opt/k0s worker"), "1.34  /var/lib/k0s/kubelet /run/k0s/kubelet/config.yaml"},
+		"k0s beside a job":                {k0sInScript("boot", "/opt/database &\nexec /opt/k0s worker"), "1.34  /var/lib/k0s/kubelet /run/k0s/kubelet/config.yaml"},
+		"k0s in a wrapper":                {k0sInScript("agent", "swapoff -a 2>&1 && exec /opt/k0s worker"), "1.34 agent.service /var/lib/k0s/kubelet /run/k0s/kubelet/config.yaml"},
+		"a job in the kubelet's own unit": {[]layer{starts("/w"), {"w": "#!/bin/sh\n/opt/monitor &\nexec kubelet --config=/etc/k.yaml"}}, plain},
+		"PATH with an unknown end":        {[]layer{starts("/w"), {"w": "#!/bin/sh\nPATH=/usr/bin:$HOME/bin\nexec kubelet --config=/etc/k.yaml"}}, plain},
 		"k0s on OpenRC": {[]layer{{"opt/k0s": stamped("v1.34.3+k0s.0"), "run/k0s/kubelet/config.yaml": pinning,
 			"etc/init.d/k0sworker": "#!/sbin/openrc-run\ncommand=/opt/k0s\ncommand_args=\"'worker' \"\n: \"${rc_ulimit=-n 1024}\"\n"}},
 			"1.34  /var/lib/k0s/kubelet /run/k0s/kubelet/config.yaml"},
@@ -192,6 +204,8 @@ func TestLaunchGaps(t *testing.T) {
 		"branches that differ":      {[]layer{wrapped, {"w": "#!/bin/sh\nt && exec \"$@\" --v=2\nexec \"$@\""}}, gap.Config, "runs /w"},
 		"recursive wrapper":         {[]layer{wrapped, {"w": "#!/bin/sh\n/w; /w; \"$@\""}}, gap.Config, "runs /w"},
 		"container":                 {[]layer{service("kubelet", "ExecStart=/bin/docker run image kubelet")}, gap.Release, "binary was not found"},
+		"PATH with a default":       {[]layer{wrapped, {"w": "#!/bin/sh\n: \"${PATH:=/usr/bin}\"\nexec kubelet --config=/etc/k.yaml"}}, gap.Release, "the PATH that /w sets"},
+		"computed PATH":             {[]layer{wrapped, {"w": "#!/bin/sh\nPATH=$(cat /dir):/usr/bin\nexec kubelet --config=/etc/k.yaml"}}, gap.Release, "the PATH that /w sets"},
 		"binary that may be unused": {[]layer{booted}, gap.Release, "nothing shows"},
 		"flag without its variable": {[]layer{service("kubelet", "ExecStart=/usr/bin/kubelet --v=${V}")}, gap.Config, "value of a flag"},
 		"empty --config-dir":        {[]layer{service("kubelet", "ExecStart=/usr/bin/kubelet --config-dir=/etc")}, gap.Config, "a drop-in in /etc"},

@@ -2,6 +2,7 @@ package launch
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -101,7 +102,7 @@ func startsKubelet(c command) bool {
 // readKubelet takes the kubelet's arguments from c, and its version from the binary that c runs.
 func (l *launch) readKubelet(c command) {
 	l.setArgs(c.argv[1:])
-	binary := l.lookPath(c)
+	binary := l.binaryOf(c)
 	l.readVersion(binary)
 	if l.versionErr != nil && path.IsAbs(binary) && !l.host.Exists(binary) {
 		l.versionErr = &MissingError{l.versionErr, l.printablePath(binary)}
@@ -200,6 +201,7 @@ func (l *launch) unwrapCommand(c command) []command {
 	l.unwrapSteps++
 	sh := shell.New(c.env, args, l.readSourcedFile)
 	sh.Run(script.Text, script.File)
+	l.startsJobs = l.startsJobs || sh.StartsJobs
 	var all []command
 	env := sh.Vars() // every command gets the variables as they are at the end of the script, and not at its own line
 	for _, inner := range sh.Commands {
@@ -258,7 +260,7 @@ func (l *launch) scriptOf(c command) (script word, args []word) {
 	if slices.Contains(shells, c.baseName()) {
 		return l.scriptOfShell(c.argv[1:])
 	}
-	file := l.lookPath(c)
+	file, _ := l.lookPath(c)
 	text := l.host.Script(file)
 	if !slices.Contains(shells, interpreterOf(text)) {
 		return word{}, nil
@@ -322,16 +324,28 @@ func (l *launch) readSourcedFile(file string) (string, bool) {
 const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 // lookPath returns the file that c executes. A name without a slash is looked up in c's PATH and then in systemPath, and
-// is returned as it is if it is not found.
-func (l *launch) lookPath(c command) string {
+// is returned as it is if it is not found. isGuess is set if the search has skipped an unknown part of PATH.
+func (l *launch) lookPath(c command) (file string, isGuess bool) {
 	if strings.Contains(c.program(), "/") {
-		return l.absolutePath(c.program())
+		return l.absolutePath(c.program()), false
 	}
 	const maxDirs = 64
 	for _, dir := range strings.SplitN(c.env["PATH"].Text+":"+systemPath, ":", maxDirs) {
+		isGuess = isGuess || strings.Contains(dir, shell.Unknown)
 		if file := dir + "/" + c.program(); path.IsAbs(dir) && l.host.Exists(file) {
-			return file
+			return file, isGuess
 		}
 	}
-	return c.program()
+	return c.program(), isGuess
+}
+
+// binaryOf returns the file that decides the release of the kubelet that c starts. If ckpt could only guess that file, it returns ""
+// and stores the reason in l.versionErr.
+func (l *launch) binaryOf(c command) string {
+	file, isGuess := l.lookPath(c)
+	if isGuess {
+		l.versionErr = fmt.Errorf("ckpt cannot work out the PATH that %s sets", c.env["PATH"].File)
+		return ""
+	}
+	return file
 }

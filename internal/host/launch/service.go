@@ -171,6 +171,11 @@ func (l launch) fromUnit(service *systemd.Service) *launch {
 	// Several ExecStart commands are a fault, which is recorded above. The last one still gives a hint where the state files are.
 	start := service.Start[len(service.Start)-1]
 	l.followMainCommand(l.unitCommand(start))
+	// Stopping the service of a boot script would also stop everything else that the script has started.
+	mayRunOtherPrograms := l.startsJobs || service.Name == "rc-local.service"
+	if mayRunOtherPrograms && !mustLaunch().MatchString(service.Name) {
+		l.Service, l.ManualStop = "", manualStop
+	}
 	l.checkEnvFiles(service, start)
 	l.checkMissingDropIn(service, start)
 	for _, hook := range service.Hooks {
