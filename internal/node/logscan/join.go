@@ -128,7 +128,7 @@ func (j *joiner) isContinuedBy(prefix, text []byte) bool {
 	case isSeparated: // only a long value of klog or a stack trace goes on after an empty line
 		isInLongValue := indentOf(text) > 0 && j.hasLongValue()
 		return isInLongValue || bytes.HasPrefix(text, []byte("goroutine "))
-	case isLogEntry && len(prefix) == 0 && endsInQuotes(j.raw): // the entry was wrapped within a quoted value
+	case isLogEntry && len(prefix) == 0 && current.endsInQuotes(j.raw): // the entry was wrapped within a quoted value
 		return true
 	case logLine().Match(head(text)), kubectlLine().Match(head(text)): // the line visibly starts something new
 		return false

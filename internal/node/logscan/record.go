@@ -66,7 +66,7 @@ func (r *record) setText(raw []byte) {
 	if bytes.Contains(raw, []byte(startOfTypographicQuote)) {
 		raw = []byte(plainQuotes.Replace(string(raw)))
 	}
-	hasOpenQuote := endsInQuotes(raw) // before escaped quotes become plain ones
+	hasOpenQuote := r.endsInQuotes(raw) // before escaped quotes become plain ones
 	if bytes.IndexByte(raw, '\\') >= 0 {
 		raw = escape().ReplaceAllFunc(raw, func(sequence []byte) []byte { return []byte(unescaped.Replace(string(sequence))) })
 	}
@@ -75,8 +75,15 @@ func (r *record) setText(raw []byte) {
 	r.skeleton.reset(r.text)
 }
 
-// endsInQuotes reports whether a text has an odd number of unescaped quotes, as a truncated or wrapped line may have.
-func endsInQuotes(raw []byte) bool {
+// endsInQuotes reports whether the record's raw text leaves a quote open, as a truncated or wrapped line may. The quote can begin in
+// the prefix, because k0s wraps each line of the kubelet in msg="…".
+func (r *record) endsInQuotes(raw []byte) bool {
+	startsInQuotes := bytes.HasSuffix(r.prefix, []byte(`"`)) && hasOddQuotes(r.prefix)
+	return startsInQuotes != hasOddQuotes(raw)
+}
+
+// hasOddQuotes reports whether a text has an odd number of unescaped quotes.
+func hasOddQuotes(raw []byte) bool {
 	raw = bytes.ReplaceAll(raw, []byte("\n"), nil)
 	return (bytes.Count(raw, []byte(`"`))-bytes.Count(raw, []byte(`\"`)))%2 == 1
 }
