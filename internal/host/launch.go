@@ -103,7 +103,7 @@ func (opts Options) fillsLaunchGap(g gap.Gap, origin node.Origin) bool {
 	configGiven := opts.Config != "" || opts.NoConfig
 	onlyLacksService := origin == node.Presumed && g.Path == "" // no unit was found, and no particular file is to blame
 	isNotUnderstood := g.Next != ""
-	return (configGiven && onlyLacksService) || (isNotUnderstood && launch.IsMicroShiftConfig(opts.Config))
+	return (configGiven && onlyLacksService) || (isNotUnderstood && node.IsMicroShiftConfig(opts.Config))
 }
 
 // findLaunch finds out how the node launches its kubelet, and returns that with possible secrets masked. It adds the path

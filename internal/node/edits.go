@@ -1,5 +1,10 @@
 package node
 
+import (
+	"path"
+	"strings"
+)
+
 // EditRoute says how an edit of the kubelet's settings reaches the kubelet on a distribution that generates them. With the
 // zero value, an operator edits the file that has the setting, and the kubelet's next start reads that file.
 type EditRoute struct {
@@ -11,6 +16,8 @@ type EditRoute struct {
 	// FlagOption is an option in the kubelet's service that takes flags for the kubelet. It passes on only the last value of
 	// each flag, and no value may have a space. DropIn is a name for a file in --config-dir that sorts after the generated ones.
 	FlagOption, DropIn string
+	// UndoneBy says what can undo an edit in that place.
+	UndoneBy string
 
 	// Delivery is the step that brings an edit of Source to the node, if the next start does not. {config} stands for the
 	// kubelet's configuration file, and {restart} for " with COMMAND", if a command restarts its service.
@@ -34,6 +41,7 @@ var editRoutes = map[string]EditRoute{
 		Source:     "spec.kubelet.config of the NodeConfig in the user data",
 		FlagSource: "spec.kubelet.flags of the NodeConfig in the user data",
 		DropIn:     "99-override.conf",
+		UndoneBy:   "replacing this node undoes the local edit",
 		Delivery: "drain the node if its kubelet works. Then replace it with a new node whose user data has all edits above, " +
 			"and the settings of any drop-ins of your own. Skip any later step that is about the old node",
 		DeliveryCost: "the node has to be replaced to get the edited user data, which ends its pods. A pod without a controller does not come back",
@@ -48,6 +56,8 @@ var editRoutes = map[string]EditRoute{
 	"k0s": {
 		Source:     "spec.workerProfiles of the k0s configuration",
 		FlagOption: "--kubelet-extra-args",
+		UndoneBy: "if you use k0sctl, also make the edit in this host's installFlags. " +
+			"Otherwise k0sctl apply undoes the edit, and the kubelet may then not start",
 		Delivery: "restart the k0s controllers, unless their configuration is dynamic. Then restart k0s on the node{restart} " +
 			"until {config} has the edit, which can take two tries. Each try restarts the kubelet, but pods keep running",
 		Note: "every k0s worker with this profile gets the edit when its service restarts, so check those nodes too. " +
@@ -67,3 +77,18 @@ const readAboutEdits = `read "When an edit reaches the kubelet" in ckpt's docs/d
 
 // EditRoute returns how an edit reaches the kubelet on the node's distribution.
 func (l *Layout) EditRoute() EditRoute { return editRoutes[l.Distribution] }
+
+// IsMicroShiftConfig reports whether file is the kubelet configuration that MicroShift generates. The path may lead through a
+// mount of the node.
+func IsMicroShiftConfig(file string) bool {
+	return strings.HasSuffix(path.Clean(file), "/microshift/resources/kubelet/config/config.yaml")
+}
+
+// IsMicroShift reports whether the kubelet is MicroShift's, which ckpt recognises only by the path of its configuration.
+func (s *Snapshot) IsMicroShift() bool {
+	return s.Source.Main != nil && IsMicroShiftConfig(s.Source.Main.Name)
+}
+
+// RepeatInMicroShift is the step after an edit on MicroShift. The generated file needs the edit too, because ckpt reads that file.
+const RepeatInMicroShift = "make the same edits under kubelet in /etc/microshift/config.yaml, " +
+	"because MicroShift overwrites the kubelet's configuration file at each start"

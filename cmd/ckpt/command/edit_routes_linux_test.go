@@ -71,7 +71,7 @@ func TestEditsReachTheKubelet(t *testing.T) {
 			question: option + "strict-cpu-reservation=true",
 			want:     []string{"remove --cpu-manager-policy-options", "daemon-reload", `{full-pcpus-only: "true", strict-cpu-reservation: "true"}`, fetch}},
 		"k0s, another option": {launch: k0sWith("--cpu-manager-policy-options", "full-pcpu-only=true"),
-			want: []string{"remove full-pcpu-only", "set --cpu-manager-policy-options=full-pcpus-only=true\n"}, not: profile},
+			want: []string{"that sets full-pcpu-only", "set --cpu-manager-policy-options=full-pcpus-only=true\n"}, not: profile},
 		"k0s, a fault and a change in one map": {launch: k0s, fields: "kubeReserved.ephemeral-storage=1GB", question: "--set kubeReserved.pid=100",
 			want: []string{"pid=100\n", "pid=100,ephemeral-storage=1G\n"}, not: profile},
 		"k0s, an override would be in the way": {launch: k0s, fields: `cpuManagerPolicyOptions.full-pcpus-only="yes"`,

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"path"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/util/version"
 
@@ -69,19 +67,13 @@ func (l *launch) applyDistribution() {
 
 const canonical = "Canonical Kubernetes"
 
-// IsMicroShiftConfig reports whether file is the kubelet configuration that MicroShift generates. The path may lead through a
-// mount of the node.
-func IsMicroShiftConfig(file string) bool {
-	return strings.HasSuffix(path.Clean(file), "/microshift/resources/kubelet/config/config.yaml")
-}
-
 // Patches returns l.Vendor with the patches that archives do not store. configFile is the kubelet's configuration file.
 func Patches(l node.Layout, configFile string) config.Vendor {
 	vendor := l.Vendor
 	switch {
 	case l.Distribution == canonical:
 		vendor.Labels = []string{"node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/worker"}
-	case IsMicroShiftConfig(configFile): // MicroShift embeds OpenShift's kubelet
+	case node.IsMicroShiftConfig(configFile): // MicroShift embeds OpenShift's kubelet
 		vendor.AnyGate, vendor.Reserved = true, cmp.Or(vendor.Reserved, config.ReservedCounted)
 	}
 	return vendor

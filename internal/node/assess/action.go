@@ -72,7 +72,7 @@ type Action struct {
 	choosesFlag bool
 	// wholeFlag is set if Text shows a flag with all its keys. Earlier steps can change those keys.
 	wholeFlag *wholeFlag
-	// deliversEdit is set if the action applies an edit that was made outside the node, such as in a k0s worker profile.
+	// deliversEdit is set if earlier edits reach the kubelet only through this action, as those of a k0s worker profile do.
 	deliversEdit bool
 	// undo takes back a temporary action, such as a drain. It is nil if the action is meant to last.
 	undo *Action
@@ -80,6 +80,8 @@ type Action struct {
 	isCordon bool
 	// isUsersChange is set if the action makes a change that the user asks about.
 	isUsersChange bool
+	// revertsChange is set if the action takes back an earlier change of the configuration.
+	revertsChange bool
 	// isManualEdit is set if an action of the kind Manual edits File.
 	isManualEdit bool
 	// makesRoom is set if the action asks the operator to edit settings so that more pods fit on the node.

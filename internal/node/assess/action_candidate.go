@@ -38,6 +38,9 @@ func (cmd commands) undoing(setting string, actions ...Action) candidate {
 	actions = slices.Clone(actions)
 	if !cmd.Planned { // another release may have another default
 		actions[0].Text = "undo the change: " + actions[0].Text
+		for i := range actions {
+			actions[i].revertsChange = true
+		}
 	}
 	return candidate{actions: actions, note: cmd.noteOnSafeChange(setting)}
 }

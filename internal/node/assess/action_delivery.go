@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
@@ -83,12 +84,12 @@ func (ed editor) withOptionsInSource(actions []Action) []Action {
 	return append(slices.DeleteFunc(slices.Clone(actions), editsOptions), remove, move)
 }
 
-// withDelivery takes ordered actions. In each phase that edits the source, it adds a step that brings those edits to the node.
+// withDelivery takes ordered actions. After the edits of each phase, it adds the step without which they do not reach the kubelet.
 // It also adds the required header to the first edit of a new drop-in.
 func (ed editor) withDelivery(actions []Action) (all []Action) {
 	n, dropIn := ed.Node, ed.ownDropIn()
 	needsHeader := dropIn != "" && !n.Source.HasFile(dropIn)
-	needsDelivery := false
+	delivery := ""
 	for i, a := range actions {
 		if a.Instead {
 			all = append(all, a)
@@ -99,19 +100,25 @@ func (ed editor) withDelivery(actions []Action) (all []Action) {
 			needsHeader = false
 		}
 		all = append(all, a)
-		needsDelivery = needsDelivery || (ed.editsSource(a) && n.EditRoute().Delivery != "")
+		delivery = cmp.Or(delivery, ed.deliveryOf(a))
 		editsAgain := func(later Action) bool { return !later.Instead && later.phase() == a.phase() && later.editsSettings() }
-		if needsDelivery && !slices.ContainsFunc(actions[i+1:], editsAgain) {
-			all = append(all, Action{Kind: Manual, Text: ed.deliveryText(), when: a.when, deliversEdit: true})
-			needsDelivery = false
+		if delivery != "" && !slices.ContainsFunc(actions[i+1:], editsAgain) {
+			all = append(all, Action{Kind: Manual, Text: delivery, when: a.when, deliversEdit: true})
+			delivery = ""
 		}
 	}
 	return all
 }
 
-// deliveryText returns the instruction that brings an edit of the source to the node.
-func (ed editor) deliveryText() string {
+// deliveryOf returns the instruction that brings the edit of an action to the kubelet, or "" if the action needs none.
+func (ed editor) deliveryOf(a Action) string {
 	n := ed.Node
+	if n.IsMicroShift() && a.editsSettings() {
+		return node.RepeatInMicroShift
+	}
+	if !ed.editsSource(a) {
+		return ""
+	}
 	file := "the kubelet's configuration file"
 	if n.Source.Main != nil {
 		file = n.Source.Main.Name
@@ -157,24 +164,27 @@ func (cmd commands) withServiceRestart(actions []Action, isFailing bool) (all []
 	return inOrder(append(all, restart))
 }
 
-// notesOnEdits returns what an operator must know about the places that the actions edit.
+// editsFlagOption reports whether an action edits the option that passes flags to the kubelet, such as k0s's --kubelet-extra-args.
+func (ed editor) editsFlagOption(a Action) bool {
+	return ed.Node.EditRoute().FlagOption != "" && a.editsSettings() && !ed.editsSource(a) && a.File == ed.Node.FlagFile(a.Flag)
+}
+
+// overridesSource reports whether an action sets a value in a place that overrides the generated files.
+func (ed editor) overridesSource(a Action) bool {
+	isInDropIn := ed.ownDropIn() != "" && strings.HasPrefix(a.File, ed.Node.Source.Dir.Name)
+	setsValue := a.Kind == SetConfig || (a.Kind == CorrectConfig && (a.Field != "" || a.makesRoom))
+	return setsValue && (ed.editsFlagOption(a) || isInDropIn)
+}
+
+// notesOnEdits returns what an operator must know in order to make the edits of the actions.
 func (ed editor) notesOnEdits(actions []Action) (notes []string) {
 	route := ed.Node.EditRoute()
 	if slices.ContainsFunc(actions, ed.editsSource) {
 		notes = addOnce(notes, route.Note)
 	}
-	overridesSource := func(a Action) bool {
-		isInOption := route.FlagOption != "" && !ed.editsSource(a) && a.File == ed.Node.FlagFile(a.Flag)
-		isInDropIn := ed.ownDropIn() != "" && strings.HasPrefix(a.File, ed.Node.Source.Dir.Name)
-		setsValue := a.Kind == SetConfig || (a.Kind == CorrectConfig && (a.Field != "" || a.makesRoom))
-		return setsValue && (isInOption || isInDropIn)
-	}
-	if !slices.ContainsFunc(actions, overridesSource) {
-		return notes
-	}
-	if route.FlagOption != "" && ed.Node.Service != "" { // an OpenRC script has other rules for quotes
+	isSystemdUnit := ed.Node.Service != "" // an OpenRC script has other rules for quotes
+	if route.FlagOption != "" && isSystemdUnit && slices.ContainsFunc(actions, ed.overridesSource) {
 		notes = append(notes, "write "+route.FlagOption+" only once, with all flags in one quoted value: "+route.FlagOption+`="FLAG FLAG"`)
 	}
-	return append(notes, "on this node, the local setting overrides "+route.Source+
-		". For other and future nodes, make the same change there, but first check each node with ckpt verify --set")
+	return notes
 }

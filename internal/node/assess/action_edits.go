@@ -84,11 +84,14 @@ func (ed editor) remove(field string) Action {
 	case isBottlerocketSetting(ed.Node, a):
 		a.Text = ed.bottlerocketInstruction(a)
 		a.Flag = "" // the operator changes the setting, not a flag that is generated from it
+	case nested && config.TakesOnePair(a.Flag) && ed.Node.Source.Line.KeptItems(a.Flag, key) == nil:
+		a.Text = fmt.Sprintf("in %s remove the flag %s that sets %s", where, a.Flag, key)
 	case a.Flag != "" && nested:
 		a.Text = fmt.Sprintf("in %s remove %s from %s", where, key, a.Flag)
 		files := ed.Node.Source
 		files.Line = config.Line{}
-		if group != "featureGates" && files.Sets(group) { // even an empty flag would override the files
+		emptyFlagOverridesFiles := group != "featureGates" && files.Sets(group)
+		if emptyFlagOverridesFiles || config.TakesOnePair(a.Flag) {
 			a.Text += " (and remove that flag if it is then empty)"
 		}
 	case nested: // the text is kept in two parts, so that removals of several keys can be printed as one line

@@ -3,7 +3,6 @@ package assess
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
@@ -15,30 +14,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
-
-// kubeadmNote returns a warning that kubeadm upgrade overwrites the kubelet's configuration file, or "" if that does not
-// matter. It matters if the answer advises an edit of that file. It also matters if the answer is about another
-// release, and that file sets a static policy.
-func (an answerer) kubeadmNote(a *Answer) string {
-	n, settings := an.Node, an.settings()
-	// minikube sets up its nodes with kubeadm, but its users never run kubeadm upgrade.
-	isMinikube := strings.HasPrefix(n.Kubelet.Binary, "/var/lib/minikube/")
-	if !n.UsesKubeadm() || isMinikube {
-		return ""
-	}
-	editsFile := slices.ContainsFunc(a.Actions, func(action Action) bool { return action.File == node.ConfigFile })
-	if editsFile {
-		return "kubeadm upgrade overwrites config.yaml, so also check the ConfigMap kubelet-config"
-	}
-	isInFile := func(field string) bool { return n.Source.Place(field) == config.Place{File: node.ConfigFile} }
-	setsStaticCPU := settings.StaticCPU() && isInFile("cpuManagerPolicy")
-	setsStaticMemory := settings.StaticMemory() && isInFile("memoryManagerPolicy")
-	if (setsStaticCPU || setsStaticMemory) && isOtherRelease(n, an.Start.Release) {
-		return "if you use kubeadm upgrade, run ckpt verify again before you restart the kubelet, because kubeadm overwrites " +
-			node.ConfigFile + " with the ConfigMap kubelet-config"
-	}
-	return ""
-}
 
 // noteOnOtherFailure returns a note for the answer about one file, if something other than that file stops the kubelet.
 func (an answerer) noteOnOtherFailure(a *Answer) string {

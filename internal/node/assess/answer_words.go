@@ -55,7 +55,7 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 	if !a.hasProblems() { // otherwise the solution has this note
 		w.Notes = addOnce(w.Notes, an.evict.pinningNote())
 	}
-	w.Notes = addOnce(w.Notes, an.kubeadmNote(a))
+	w.Notes = addOnce(w.Notes, an.noteOnOverwriting(a))
 	w.Notes = addOnce(w.Notes, a.NotesOnUndoneEdits()...)
 	an.adviseOnSpecs(&w, a)
 	an.adviseOnAdmissionDoubt(&w, a)
@@ -221,9 +221,11 @@ func (an answerer) wordUnknown(g *gap.Gap) Wording {
 	why := g.Err.Error()
 	w := Wording{Clauses: []string{why}, Causes: []string{why}}
 	w.reasons = []string{why} // SentenceWithReasons ends with this text, so it is not printed again below that line
-	switch {
+	switch k0sStep := an.command.k0sConfigAction(g); {
 	case g.Next != "":
 		w.Next = g.Next
+	case k0sStep != nil:
+		w.Next = k0sStep.Text
 	case an.needsConfigFlag(g):
 		w.Next = an.command.verify() + " --config FILE"
 	case an.nodeShowsMore() && g.Part != gap.Model: // asking on the node cannot close a gap in ckpt's own model

@@ -156,6 +156,9 @@ func (ch checker) gapActions(p problem.Problem) []Action {
 		return nil
 	}
 	g := ch.blockingGap()
+	if a := ch.command.k0sConfigAction(g); a != nil {
+		return []Action{*a}
+	}
 	if ch.Node.Collected && g.Next == "" {
 		// The archive's sender can put any text into g.Err, so it must not become an instruction. g.Next is ckpt's own text.
 		ask := ch.command.verifyAt(onNodeItself).stepToAsk("")

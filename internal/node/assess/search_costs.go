@@ -8,6 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // adviseFix returns the ckpt fix command that the plan t needs, or nil if it needs none. It records in out.costs what pods
@@ -24,6 +25,7 @@ func (out *solution) adviseFix(t *trial) []Action {
 	if needsConsent && !fix.AllowLoss {
 		fix = fix.allowingLoss()
 	}
+	out.addNote(t.noteOnRebuildingOnNode())
 	fix.Pods = t.prepared.evict.podsOf(distinctPods(losers))
 	if !fix.AllowLoss && slices.ContainsFunc(t.actions(), isMakingRoom) && t.startNeedsConsent() {
 		out.notes = append(out.notes, note{"to repair the files without making room", []Action{fix.allowingLoss()}})
@@ -45,6 +47,26 @@ func (out *solution) adviseFix(t *trial) []Action {
 	out.notes = append(out.notes, note{"to accept the risk instead", []Action{fix}})
 	out.simulated = false // the impact is known only once ckpt fix has the list
 	return append([]Action{withList.step()}, asAlternatives(fix)...)
+}
+
+// noteOnRebuildingOnNode explains a loss that may only come from repairing a copy without cgroups. It is "" for any other plan.
+func (t *trial) noteOnRebuildingOnNode() string {
+	if !t.prepared.Node.Gaps.Has(gap.Cgroups) || !t.prepared.nodeShowsMore() {
+		return ""
+	}
+	settings := t.prepared.settings()
+	canRebuild := map[string]bool{startup.CPUManagerState: settings.StaticCPU(), startup.MemoryManagerState: settings.StaticMemory()}
+	var files []string
+	for _, c := range t.lossyChanges() {
+		if canRebuild[c.File] && t.prepared.Node.IsBroken(c.File) {
+			files = append(files, c.File)
+		}
+	}
+	if files == nil {
+		return ""
+	}
+	return "this copy has no cgroups, so ckpt cannot rebuild " + words.And(files...) + " from the running containers. " +
+		"On the node itself, ckpt fix can often do that without --allow-loss"
 }
 
 // addImpactOfFix adds to the solution's costs how the ckpt fix of the plan t may harm pods. losers are the pods that lose an

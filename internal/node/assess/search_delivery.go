@@ -1,6 +1,13 @@
 package assess
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+)
 
 // withoutNeedlessOverrides returns the plan to advise. That is normally t, whose edits may override generated files with a flag
 // or a drop-in.
@@ -53,4 +60,43 @@ func (out *solution) addNotesOnEdits(t *trial) {
 		out.costs = append(out.costs, "the restart that fetches the edit starts the kubelet before all steps are done, "+
 			"so running pods may be affected. If ckpt fix can already repair the state files, run it before that restart")
 	}
+}
+
+// adaptsFileToEdit reports whether the steps of the plan t change a setting on the node, and their ckpt fix then writes a file that
+// depends on the change.
+func (t *trial) adaptsFileToEdit(steps []Action) bool {
+	fix := slices.IndexFunc(steps, Action.isFix)
+	if fix < 0 {
+		return false
+	}
+	edits := filter(steps[:fix], func(a Action) bool {
+		return a.editsSettings() && !a.Instead && !a.revertsChange && !t.search.node.edit.editsSource(a)
+	})
+	if len(edits) == 0 {
+		return false
+	}
+	if t.written != nil && t.isVerifiable() {
+		followsSettings := func(c remedy.Change) bool {
+			_, dependsOnConfig := pinningPolicies[c.File]
+			return dependsOnConfig && !c.OnlyRestores()
+		}
+		if !slices.ContainsFunc(t.written.Changes, followsSettings) {
+			return false
+		}
+		snap := *t.fixed.Node
+		snap.Config = *cmp.Or(snap.Overridden, &snap.Configured)
+		undone := t.fixed.derived(&snap).simulateStart()
+		if undone != nil && !newChecker(undone).hasConfigError() {
+			return !undone.Start.Starts
+		}
+	}
+	// No simulation shows whether a kubelet with the old settings accepts the new files, so the edited fields decide.
+	return slices.ContainsFunc(edits, editsRecordedSetting)
+}
+
+// editsRecordedSetting reports whether an action edits a setting on which the CPU or memory file depends.
+func editsRecordedSetting(a Action) bool {
+	edited, _, _ := strings.Cut(a.Field, ".")
+	recorded := append([]string{"cpuManagerPolicy", "cpuManagerPolicyOptions", "reservedSystemCPUs", "memoryManagerPolicy"}, memoryRoomFields...)
+	return a.makesRoom || slices.ContainsFunc(recorded, func(field string) bool { return field == edited || config.FlagFor(field) == a.Flag })
 }

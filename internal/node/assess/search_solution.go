@@ -35,6 +35,8 @@ type solution struct {
 	runningInit *problem.Problem
 	// keepsUnknownFields is set if the configuration has unknown fields that the actions do not correct.
 	keepsUnknownFields bool
+	// adaptsFileToEdit is set if the actions change a setting on the node, and then adapt a state file to it.
+	adaptsFileToEdit bool
 	// simulated is set if the simulation has shown that the actions solve all problems, with only these costs.
 	simulated bool
 }
@@ -64,6 +66,7 @@ func (x *search) solve() solution {
 	out.addNotesOnEdits(best)
 	out.addCostsOfActions()
 	out.addChecks(best)
+	out.adaptsFileToEdit = best.adaptsFileToEdit(out.actions)
 	out.costs = append(out.costs, best.costsOnReturn...)
 	for _, reason := range best.reasonsAgainstRepair() {
 		if x.node.Planned { // the change may need the drain anyway, so the repair is not its cause

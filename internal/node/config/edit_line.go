@@ -68,7 +68,7 @@ func (l Line) withItems(flag string, items []string) Line {
 		return l
 	}
 	value := strings.Join(items, itemSeparators[kindOf(flag)])
-	if takesOnePair := kindOf(flag) == "pair"; !takesOnePair {
+	if !TakesOnePair(flag) {
 		return l.With(flag + "=" + value)
 	}
 	for pair := range strings.SplitSeq(value, ",") {
@@ -89,6 +89,9 @@ func (l Line) Flag(flag string) string {
 func (l Line) Repeats(flag string) bool {
 	return len(slices.DeleteFunc(l.Flags(), func(f Flag) bool { return !f.IsNamed(flag) })) > 1
 }
+
+// TakesOnePair reports whether each occurrence of a flag must have exactly one KEY=VALUE, as with --cpu-manager-policy-options.
+func TakesOnePair(flag string) bool { return kindOf(flag) == "pair" }
 
 // itemSeparators has the kinds of flags whose values add up if the flag is repeated.
 var itemSeparators = map[string]string{
