@@ -43,6 +43,7 @@ func TestOneNoteSaysWhatCanUndoAnEdit(t *testing.T) {
 		"plain repair":                   {launch: plain, emptied: fakenode.CPUFile},
 		"repair and unrelated change":    {launch: plain, emptied: fakenode.CPUFile, question: "--set maxPods=200"},
 		"repair and unknown gate":        {launch: plain, emptied: fakenode.CPUFile, field: "featureGates.Acme=true"},
+		"repair and unknown option":      {launch: plain, emptied: fakenode.CPUFile, field: `cpuManagerPolicyOptions.bogus="true"`},
 		"repair and refused reservation": {launch: plain, emptied: fakenode.CPUFile, field: `reservedSystemCPUs="0-1,99"`, want: general},
 		"undo":                           {launch: plain, field: "cpuManagerPolicy=none"},
 		"undo and repair":                {launch: plain, field: "cpuManagerPolicy=none", emptied: fakenode.MemoryFile},
@@ -76,6 +77,12 @@ func TestOneNoteSaysWhatCanUndoAnEdit(t *testing.T) {
 	}
 }
 
+func TestTableOfNodesSaysWhatCanUndoAnEdit(t *testing.T) {
+	n := newFakeNode(t)
+	nodes := written(t, n, nil) + " " + written(t, n, nil)
+	says(t, "verify --set cpuManagerPolicy=none "+nodes, exitBad, "the tool can undo the edit")
+}
+
 func TestEditsAreRepeatedInMicroShift(t *testing.T) {
 	const edit, repeat = microShiftConfig + " set cpuManagerPolicy: ", "\n  then +make the same edits under kubelet in /etc/microshift/config.yaml, .*\n"
 	for name, tt := range map[string]struct{ policy, question, want string }{
@@ -94,7 +101,7 @@ func TestEditsAreRepeatedInMicroShift(t *testing.T) {
 }
 
 func TestK0sHasNotWrittenItsConfiguration(t *testing.T) {
-	const explanation, start = "k0s writes /run/k0s/kubelet/config.yaml when it starts", "sudo systemctl start k0sworker.service"
+	const explanation, start = "k0s writes that file when it starts", "sudo systemctl start k0sworker.service"
 	for _, podsRun := range []bool{false, true} {
 		for _, code := range []int{exitUndecided, exitBad} {
 			n := newFakeNode(t)

@@ -42,6 +42,7 @@ type Told struct {
 	causes         []string // the causes that fullSentence does not name
 	impact         []string // what pods may lose by the fix
 	fixSummary     string   // the main step of the fix, in a few words
+	noteOnFix      string   // what can undo an edit of the fix
 	noteRows       int      // how many of the last Rows are notes
 	group          int      // equal for releases whose answers are printed as one; counted from 1
 	podListCommand string   // the command that repeats the check with a list of pods
@@ -92,6 +93,7 @@ func toldOf(a *assess.Answer) Told {
 		causes:         a.CausesBeyondReasons(),
 		impact:         a.Costs,
 		fixSummary:     summaryOfFix(a.Actions),
+		noteOnFix:      assess.NoteOnAdaptedFile(a),
 		next:           a.Next,
 		fullSentence:   a.SentenceWithReasons,
 		unchecked:      a.UncheckedDevices,

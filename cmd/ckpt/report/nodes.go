@@ -201,6 +201,7 @@ func (a *NodeAnswer) stepsForTable(t Told) []page.Row {
 	case len(t.Fix) > 0:
 		steps.Add("fix", t.Fix[0])
 		steps.Add("then", t.Fix[1:]...)
+		steps.Add("note", t.noteOnFix)
 	case t.Outcome != Unknown: // the answer is known and has no fix
 	case a.Denied != "":
 		steps.Add("next", "run ckpt with sudo")

@@ -2,7 +2,6 @@ package launch
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -102,7 +101,7 @@ func startsKubelet(c command) bool {
 // readKubelet takes the kubelet's arguments from c, and its version from the binary that c runs.
 func (l *launch) readKubelet(c command) {
 	l.setArgs(c.argv[1:])
-	binary := l.binaryOf(c)
+	binary := l.lookPath(c)
 	l.readVersion(binary)
 	if l.versionErr != nil && path.IsAbs(binary) && !l.host.Exists(binary) {
 		l.versionErr = &MissingError{l.versionErr, l.printablePath(binary)}
@@ -117,7 +116,7 @@ func (l *launch) followMainCommand(main command) {
 	start, found := onlyKubeletCommand(commands)
 	followedToTheEnd := l.unwrapSteps <= maxSteps // unwrapCommand gives up after too many wrappers and scripts
 	if found && followedToTheEnd {
-		l.startsKubelet = true
+		l.startsKubelet, l.byScript = true, start.scripted
 		launcherOf(start).read(l, start) // this sets the kubelet's arguments and version
 		l.findDeletions(commands)
 		return
@@ -201,7 +200,6 @@ func (l *launch) unwrapCommand(c command) []command {
 	l.unwrapSteps++
 	sh := shell.New(c.env, args, l.readSourcedFile)
 	sh.Run(script.Text, script.File)
-	l.startsJobs = l.startsJobs || sh.StartsJobs
 	var all []command
 	env := sh.Vars() // every command gets the variables as they are at the end of the script, and not at its own line
 	for _, inner := range sh.Commands {
@@ -260,7 +258,7 @@ func (l *launch) scriptOf(c command) (script word, args []word) {
 	if slices.Contains(shells, c.baseName()) {
 		return l.scriptOfShell(c.argv[1:])
 	}
-	file, _ := l.lookPath(c)
+	file := l.lookPath(c)
 	text := l.host.Script(file)
 	if !slices.Contains(shells, interpreterOf(text)) {
 		return word{}, nil
@@ -324,28 +322,16 @@ func (l *launch) readSourcedFile(file string) (string, bool) {
 const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 // lookPath returns the file that c executes. A name without a slash is looked up in c's PATH and then in systemPath, and
-// is returned as it is if it is not found. isGuess is set if the search has skipped an unknown part of PATH.
-func (l *launch) lookPath(c command) (file string, isGuess bool) {
+// is returned as it is if it is not found.
+func (l *launch) lookPath(c command) string {
 	if strings.Contains(c.program(), "/") {
-		return l.absolutePath(c.program()), false
+		return l.absolutePath(c.program())
 	}
 	const maxDirs = 64
 	for _, dir := range strings.SplitN(c.env["PATH"].Text+":"+systemPath, ":", maxDirs) {
-		isGuess = isGuess || strings.Contains(dir, shell.Unknown)
 		if file := dir + "/" + c.program(); path.IsAbs(dir) && l.host.Exists(file) {
-			return file, isGuess
+			return file
 		}
 	}
-	return c.program(), isGuess
-}
-
-// binaryOf returns the file that decides the release of the kubelet that c starts. If ckpt could only guess that file, it returns ""
-// and stores the reason in l.versionErr.
-func (l *launch) binaryOf(c command) string {
-	file, isGuess := l.lookPath(c)
-	if isGuess {
-		l.versionErr = fmt.Errorf("ckpt cannot work out the PATH that %s sets", c.env["PATH"].File)
-		return ""
-	}
-	return file
+	return c.program()
 }

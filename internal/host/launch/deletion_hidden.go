@@ -50,7 +50,7 @@ func (l *launch) unfollowedScript(c command) word {
 		return word{}
 	}
 	if !interpreter().MatchString(c.baseName()) {
-		file, _ := l.lookPath(c)
+		file := l.lookPath(c)
 		return word{Text: l.host.Script(file), File: file}
 	}
 	for _, arg := range c.argv[1:] {

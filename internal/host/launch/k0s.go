@@ -22,7 +22,7 @@ var k0sConfigInData = kubelet.Span{To: "1.31"}
 // gives it.
 func (l *launch) readK0s(c command) {
 	dataDir := l.configuredPath(cmp.Or(lastWord(c.flagValues("data-dir")).Text, "/var/lib/k0s"))
-	l.readBundledVersion(l.binaryOf(c), dataDir+"/bin/kubelet")
+	l.readBundledVersion(l.lookPath(c), dataDir+"/bin/kubelet")
 	configFile := "/run/k0s/kubelet/config.yaml"
 	if k0sConfigInData.Has(l.Version) && !l.host.Exists(configFile) { // older releases write the file to the data directory
 		configFile = dataDir + "/kubelet-config.yaml"

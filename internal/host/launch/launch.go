@@ -80,7 +80,7 @@ type launch struct {
 	env                map[string]word // the systemd service's environment variables
 	workDir            string          // the directory against which relative paths are resolved; "" is "/"
 	startsKubelet      bool            // the service is known to start a kubelet
-	startsJobs         bool            // one of the service's scripts runs a command in the background
+	byScript           bool            // it does so through a shell script
 	mayStartAnyKubelet bool            // the service's main command is not understood, so its kubelet binary is unknown
 	unwrapSteps        int             // how many wrappers and scripts unwrapCommand has looked through; see maxSteps
 	sourced            []string        // files that scripts have sourced
@@ -115,6 +115,9 @@ func Find(h Host, hostname string) Result {
 	l.Dir = StateDir(l.Args.Strings())
 	l.findVersion(kubeletProcess)
 	l.compareWithProcess(kubeletProcess)
+	if l.mayShareService() {
+		l.Service, l.ManualStop = "", manualStop
+	}
 
 	// These paths come from units and scripts, and may contain a secret. They are masked before anything can print them.
 	l.Dir = l.printablePath(l.Dir)

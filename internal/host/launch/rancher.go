@@ -69,7 +69,7 @@ func (l *launch) readRancher(c command) {
 	}
 	l.FlagList = rancherFlagList
 	l.checkMisspeltFlags(c)
-	l.readBundledVersion(l.binaryOf(c), unpackedKubelet)
+	l.readBundledVersion(l.lookPath(c), unpackedKubelet)
 	l.setRancherArgs(options, dataDir+"/agent/etc/kubelet.conf.d")
 }
 

@@ -145,6 +145,13 @@ var standardTool = lazyregexp.New(`^(/usr)?/s?bin/[^/.]+$`)
 // manualStop is the default for Layout.ManualStop: what to tell the operator if ckpt cannot stop the kubelet itself.
 const manualStop = "stop the kubelet and whatever restarts it, but not the container runtime"
 
+// mayShareService reports whether k0s or RKE2 runs in a service that is not its own, such as rc-local.service. Stopping that service
+// would also stop whatever else its script has started.
+func (l *launch) mayShareService() bool {
+	program := strings.ToLower(l.Distribution)
+	return l.byScript && supervisesKubelet().MatchString(program) && l.Service != "" && !strings.Contains(l.Service, program)
+}
+
 // fromUnit returns a copy of l that describes a systemd service: the kubelet that its ExecStart leads to, the state
 // files that its hooks delete, and a gap for each part that is missing or not understood.
 func (l launch) fromUnit(service *systemd.Service) *launch {
@@ -171,11 +178,6 @@ func (l launch) fromUnit(service *systemd.Service) *launch {
 	// Several ExecStart commands are a fault, which is recorded above. The last one still gives a hint where the state files are.
 	start := service.Start[len(service.Start)-1]
 	l.followMainCommand(l.unitCommand(start))
-	// Stopping the service of a boot script would also stop everything else that the script has started.
-	mayRunOtherPrograms := l.startsJobs || service.Name == "rc-local.service"
-	if mayRunOtherPrograms && !mustLaunch().MatchString(service.Name) {
-		l.Service, l.ManualStop = "", manualStop
-	}
 	l.checkEnvFiles(service, start)
 	l.checkMissingDropIn(service, start)
 	for _, hook := range service.Hooks {

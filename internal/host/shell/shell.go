@@ -54,8 +54,6 @@ type Shell struct {
 	// Skipped is the text that may run as code, and was not evaluated as such: here-documents, command
 	// substitutions, the values of variables, and unsupported statements.
 	Skipped []Word
-	// StartsJobs is set if a command runs in the background.
-	StartsJobs bool
 
 	env           map[string]Word
 	args          []Word
@@ -129,7 +127,6 @@ func (s *Shell) Run(script, file string) {
 	for sc.rest != "" && s.budget >= 0 {
 		argv, operator := sc.scanStatement()
 		s.evaluateStatement(argv, chained)
-		s.StartsJobs = s.StartsJobs || operator == "&"
 		if operator == "&&" || operator == "||" || operator == "|" {
 			chained = true
 		} else if len(argv) > 0 { // a mere line break after such an operator does not end the chain

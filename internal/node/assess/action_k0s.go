@@ -15,15 +15,16 @@ func (cmd commands) k0sConfigAction(g *gap.Gap) *Action {
 	if !isUnwritten || !n.Live || cmd.lacksLiveEvidence() { // a copy may only have left the file out
 		return nil
 	}
-	a := &Action{Kind: Manual, File: g.Path, Text: "k0s writes " + g.Path + " when it starts, and ckpt fix works from then on. "}
+	const reason = ". k0s writes that file when it starts, and ckpt fix works from then on"
 	if !n.Running.Idle() { // without the file, ckpt cannot simulate what the start does to pods
-		a.Text += "But that start may harm running pods, so first copy the file from a worker with the same profile"
-		return a
+		text := "copy " + g.Path + " from a worker with the same profile" + reason + ". But that start may harm running pods"
+		return &Action{Kind: Manual, File: g.Path, Text: text}
 	}
-	a.Text += "No pod is running, so start k0s on the node, and wait for the file"
-	a.Run = serviceCommand(n, "start")
-	if a.Run != "" {
-		a.Text += ": " + a.Run
+	start := &Action{Kind: Manual, File: g.Path, Run: serviceCommand(n, "start")}
+	start.Text = cmd.whereToStep(inNodeShell) + "start k0s"
+	if start.Run != "" {
+		start.Text += " (" + start.Run + ")"
 	}
-	return a
+	start.Text += ", and wait for " + g.Path + reason
+	return start
 }

@@ -9,6 +9,15 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
+// NoteOnAdaptedFile returns the note that says what can undo an edit, if the answer's steps adapt a state file to that edit.
+// Otherwise it returns "".
+func NoteOnAdaptedFile(a *Answer) string {
+	if !a.advice.adaptsFileToEdit {
+		return ""
+	}
+	return answerer{newChecker(a.scenario)}.noteOnOverwriting(a)
+}
+
 // noteOnOverwriting returns the one note on what can undo an edit of the kubelet's settings, or "". An answer always has that
 // note if its steps adapt a state file to an edit on the node. The notes for known tools appear in some other answers too.
 func (an answerer) noteOnOverwriting(a *Answer) string {

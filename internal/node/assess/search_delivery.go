@@ -96,7 +96,9 @@ func (t *trial) adaptsFileToEdit(steps []Action) bool {
 
 // editsRecordedSetting reports whether an action edits a setting on which the CPU or memory file depends.
 func editsRecordedSetting(a Action) bool {
-	edited, _, _ := strings.Cut(a.Field, ".")
-	recorded := append([]string{"cpuManagerPolicy", "cpuManagerPolicyOptions", "reservedSystemCPUs", "memoryManagerPolicy"}, memoryRoomFields...)
-	return a.makesRoom || slices.ContainsFunc(recorded, func(field string) bool { return field == edited || config.FlagFor(field) == a.Flag })
+	recorded := []string{"cpuManagerPolicy", "cpuManagerPolicyOptions.strict-cpu-reservation", "reservedSystemCPUs", "memoryManagerPolicy"}
+	isEdited := func(field string) bool {
+		return a.Field == field || strings.HasPrefix(a.Field, field+".") || "--"+a.Field == config.FlagFor(field)
+	}
+	return a.makesRoom || slices.ContainsFunc(append(recorded, memoryRoomFields...), isEdited)
 }
