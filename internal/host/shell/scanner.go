@@ -304,8 +304,8 @@ func (s *scanner) appendValue(value Word, keepSpaces bool) {
 }
 
 // skipUnknownExpansion consumes an expansion that ckpt cannot evaluate: a $ and any (...) or {...} after it. It appends a
-// placeholder for the unknown value to the current word. ${NAME:=value} makes that variable unknown. If the expansion may
-// assign PATH or any other variable, as $((n++)) does, it marks the script as unsupported.
+// placeholder for the unknown value to the current word. ${NAME:=value} makes that variable unknown. ${PATH:=value}, and any
+// other expansion that may assign a variable, such as $((n++)), mark the script as unsupported.
 func (s *scanner) skipUnknownExpansion() {
 	s.take(len("$"))
 	if strings.HasPrefix(s.rest, "(") {
@@ -317,7 +317,7 @@ func (s *scanner) skipUnknownExpansion() {
 	}
 	if strings.HasPrefix(s.rest, "{") {
 		inside := s.takeEnclosed("}")
-		// An unknown PATH is not enough, because a program is then looked up in the default directories.
+		// If PATH were only marked as unknown, ckpt would look in the default directories, and could find the wrong kubelet.
 		if m := defaultAssignment.FindStringSubmatch(inside); m != nil && m[1] != "PATH" {
 			s.setVar(m[1], Word{Text: Unknown, File: s.file})
 		} else if strings.ContainsAny(inside, "={") { // an assignment, or a nested expansion that may contain one

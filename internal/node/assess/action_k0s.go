@@ -15,9 +15,9 @@ func (cmd commands) k0sConfigAction(g *gap.Gap) *Action {
 	if !isUnwritten || !n.Live || cmd.lacksLiveEvidence() { // a copy may only have left the file out
 		return nil
 	}
-	const reason = ". k0s writes that file when it starts, and ckpt fix works from then on"
 	if !n.Running.Idle() { // without the file, ckpt cannot simulate what the start does to pods
-		text := "copy " + g.Path + " from a worker with the same profile" + reason + ". But that start may harm running pods"
+		text := "copy " + g.Path + " from a worker with the same profile, so that ckpt fix can work. " +
+			"k0s writes that file when it starts, but avoid that start for now, because it may harm running pods"
 		return &Action{Kind: Manual, File: g.Path, Text: text}
 	}
 	start := &Action{Kind: Manual, File: g.Path, Run: serviceCommand(n, "start")}
@@ -25,6 +25,6 @@ func (cmd commands) k0sConfigAction(g *gap.Gap) *Action {
 	if start.Run != "" {
 		start.Text += " (" + start.Run + ")"
 	}
-	start.Text += ", and wait for " + g.Path + reason
+	start.Text += ", and wait for " + g.Path + ". k0s writes that file when it starts, and ckpt fix works from then on"
 	return start
 }
