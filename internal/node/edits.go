@@ -16,7 +16,7 @@ type EditRoute struct {
 	// FlagOption is an option in the kubelet's service that takes flags for the kubelet. It passes on only the last value of
 	// each flag, and no value may have a space. DropIn is a name for a file in --config-dir that sorts after the generated ones.
 	FlagOption, DropIn string
-	// UndoneBy says what can undo an edit in that place.
+	// UndoneBy says what can undo an edit in FlagOption or DropIn.
 	UndoneBy string
 
 	// Delivery is the step that brings an edit of Source to the node, if the next start does not. {config} stands for the

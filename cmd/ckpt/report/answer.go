@@ -42,7 +42,7 @@ type Told struct {
 	causes         []string // the causes that fullSentence does not name
 	impact         []string // what pods may lose by the fix
 	fixSummary     string   // the main step of the fix, in a few words
-	noteOnFix      string   // what can undo an edit of the fix
+	noteOnFix      string   // what can undo an edit that the steps advise
 	noteRows       int      // how many of the last Rows are notes
 	group          int      // equal for releases whose answers are printed as one; counted from 1
 	podListCommand string   // the command that repeats the check with a list of pods

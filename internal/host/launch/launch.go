@@ -80,7 +80,7 @@ type launch struct {
 	env                map[string]word // the systemd service's environment variables
 	workDir            string          // the directory against which relative paths are resolved; "" is "/"
 	startsKubelet      bool            // the service is known to start a kubelet
-	byScript           bool            // it does so through a shell script
+	byScript           bool            // the service starts its kubelet through a shell script
 	mayStartAnyKubelet bool            // the service's main command is not understood, so its kubelet binary is unknown
 	unwrapSteps        int             // how many wrappers and scripts unwrapCommand has looked through; see maxSteps
 	sourced            []string        // files that scripts have sourced

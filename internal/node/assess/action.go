@@ -72,7 +72,7 @@ type Action struct {
 	choosesFlag bool
 	// wholeFlag is set if Text shows a flag with all its keys. Earlier steps can change those keys.
 	wholeFlag *wholeFlag
-	// deliversEdit is set if earlier edits reach the kubelet only through this action, as those of a k0s worker profile do.
+	// deliversEdit is set if the action brings earlier edits to the kubelet, such as those of a k0s worker profile.
 	deliversEdit bool
 	// undo takes back a temporary action, such as a drain. It is nil if the action is meant to last.
 	undo *Action

@@ -84,7 +84,7 @@ func (ed editor) withOptionsInSource(actions []Action) []Action {
 	return append(slices.DeleteFunc(slices.Clone(actions), editsOptions), remove, move)
 }
 
-// withDelivery takes ordered actions. After the edits of each phase, it adds the step without which they do not reach the kubelet.
+// withDelivery takes ordered actions. If the edits of a phase need a further step to reach the kubelet, it adds that step.
 // It also adds the required header to the first edit of a new drop-in.
 func (ed editor) withDelivery(actions []Action) (all []Action) {
 	n, dropIn := ed.Node, ed.ownDropIn()

@@ -49,16 +49,16 @@ func (out *solution) adviseFix(t *trial) []Action {
 	return append([]Action{withList.step()}, asAlternatives(fix)...)
 }
 
-// noteOnRebuildingOnNode explains a loss that may only come from repairing a copy without cgroups. It is "" for any other plan.
+// noteOnRebuildingOnNode says that ckpt fix on the node may avoid a loss that it cannot avoid on a copy without cgroups.
+// It is "" for any other plan.
 func (t *trial) noteOnRebuildingOnNode() string {
 	if !t.prepared.Node.Gaps.Has(gap.Cgroups) || !t.prepared.nodeShowsMore() {
 		return ""
 	}
-	settings := t.prepared.settings()
-	canRebuild := map[string]bool{startup.CPUManagerState: settings.StaticCPU(), startup.MemoryManagerState: settings.StaticMemory()}
 	var files []string
 	for _, c := range t.lossyChanges() {
-		if canRebuild[c.File] && t.prepared.Node.IsBroken(c.File) {
+		_, hasPolicy := pinningPolicies[c.File]
+		if hasPolicy && t.prepared.isStatic(c.File) && t.prepared.Node.IsBroken(c.File) {
 			files = append(files, c.File)
 		}
 	}
