@@ -59,7 +59,8 @@ var editRoutes = map[string]EditRoute{
 		UndoneBy: "if you use k0sctl, also make the edit in this host's installFlags. " +
 			"Otherwise k0sctl apply undoes the edit, and the kubelet may then not start",
 		Delivery: "restart the k0s controllers, unless their configuration is dynamic. Then restart k0s on the node{restart} " +
-			"until {config} has the edit, which can take two tries. Each try restarts the kubelet, but pods keep running",
+			"until {config} has the edit, which can take two tries. " +
+			"Each try restarts the kubelet and containerd. Pods normally keep running, but such a restart can cost a pod",
 		Note: "every k0s worker with this profile gets the edit when its service restarts, so check those nodes too. " +
 			"A feature gate can also come from spec.featureGates",
 		Supervises: true,
