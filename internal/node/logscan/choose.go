@@ -69,6 +69,10 @@ func (r *record) isGenuine(m match, all []match, who speaker, isFatal bool) bool
 	if isAboutKubelet && isByOtherProgram {
 		return false
 	}
+	// The device manager has the same errors at admission. The message around them then says that the pod was rejected.
+	if m.effect == message.Blocks && r.comesAfter(m, "allocatefaileddueto") {
+		return false
+	}
 	isShortened := m.omittedManager != "" || (m.isShort && !r.isTruncated)
 	if isShortened && who == otherProgram { // a program that passes on the kubelet's message has all of its words
 		return false
@@ -93,6 +97,11 @@ func (r *record) isGenuine(m match, all []match, who speaker, isFatal bool) bool
 	// Otherwise a Common message about a pod counts only if the record also has a distinctive message with the same effect.
 	confirmsEffect := func(other match) bool { return other.effect == m.effect && other.entry.Rank != message.Common }
 	return slices.ContainsFunc(all, confirmsEffect)
+}
+
+// comesAfter reports whether the record has the given letters directly before the match m.
+func (r *record) comesAfter(m match, letters string) bool {
+	return bytes.HasSuffix(r.letters[:m.starts[0]], []byte(letters))
 }
 
 // isErrorOfDriver reports whether a record with an error about some checkpoint is a DRA driver's. isFatal is set if the program

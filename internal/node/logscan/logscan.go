@@ -217,7 +217,13 @@ func (s *scanner) addMessage(r *record, m match, who speaker) {
 		pod = s.podOf(r)
 	}
 	if m.effect == message.Rejects {
-		s.classifyDenial(r, &f)
+		// The device manager also allocates when the kubelet creates a container whose devices it does not know. The pod then waits.
+		isInEvent := r.hasWords("warningfailed") && r.comesAfter(m, "error")
+		if isInEvent || r.comesAfter(m, "createcontainerconfigerror") {
+			f.Effect = message.Blocks
+		} else {
+			s.classifyDenial(r, &f)
+		}
 	}
 	s.IsLog = true
 	s.addFinding(f, pod)

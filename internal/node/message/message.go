@@ -89,7 +89,7 @@ const (
 	Stops   Effect = "stops"   // the kubelet does not start
 	Ignores Effect = "ignores" // the kubelet starts without something that it was given
 	Rejects Effect = "rejects" // the kubelet does not admit a pod
-	Blocks  Effect = "blocks"  // a pod cannot start or end until its claim is dealt with
+	Blocks  Effect = "blocks"  // a pod cannot start or end until its claim or device is dealt with
 	// MayReject replaces Rejects where a log does not show whether a pod was denied, or only its resize.
 	MayReject Effect = "may-reject"
 	// Harmless messages look like faults, and healthy kubelets print them.

@@ -54,7 +54,7 @@ func narrowClaimError(v Values) string {
 // narrowAllocationError blames the disk if a pod was rejected because the kubelet could not write a state file.
 func narrowAllocationError(v Values) string {
 	if strings.Contains(v[FreeText], "failed to write checkpoint") {
-		return "the kubelet cannot record the pod's devices; possibly the disk of /var/lib/kubelet is full, read-only or failing"
+		return "the kubelet cannot record the pod's devices; " + diskFails
 	}
 	return ""
 }

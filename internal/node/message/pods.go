@@ -18,6 +18,7 @@ const fitsPod = explain + " --fits POD.yaml"
 const (
 	misaligned       = "topologyManagerPolicy requires them on the same NUMA nodes, but the scheduler sees only the totals of the whole node"
 	pluginCallFailed = "either the plugin returned this error, or the kubelet got no usable answer from it; the plugin's log may say more"
+	diskFails        = "possibly the disk of /var/lib/kubelet is full, read-only or failing"
 )
 
 var rejectedForCPUsOrMemory = []Entry{{
@@ -195,6 +196,45 @@ var waitingPod = Topic{Title: "A pod waits for its claims or devices", Effect: B
 	Texts: []Text{"device plugin PreStartContainer rpc failed with err: {error}"},
 	Says:  "a call to a device plugin failed before a container's start: {error}",
 	Cause: pluginCallFailed,
+}, {
+	ID:    "plugin-gone",
+	Texts: []Text{"endpoint not found in cache for a registered resource: {resource}"},
+	Says:  "the device plugin for {resource} is not registered with the kubelet",
+	Cause: "likely the plugin has stopped, or has not registered again after a restart of the kubelet; " +
+		"the container starts once the plugin registers, so bring the plugin back before you restart the kubelet",
+	Next: verify,
+}, {
+	ID:    "devices-not-recorded",
+	Texts: []Text{"no devices found allocated in local cache for pod {uid}, container {container}, resource {resource}"},
+	Says:  "the kubelet has no record of the devices of {resource} that container {container} needs",
+	Cause: "possibly kubelet_internal_checkpoint was lost, or replaced by an older copy; a new pod gets devices again",
+	Next:  verify,
+}, {
+	ID:    "plugin-stopped",
+	Texts: []Text{"Error: endpoint {} has been stopped", "CreateContainerConfigError: endpoint {} has been stopped"},
+	Says:  "a device plugin was disconnected when the kubelet asked it for devices",
+	Cause: "possibly the plugin has stopped or is restarting; the kubelet keeps trying",
+}, {
+	ID:    "plugin-answer-empty",
+	Texts: []Text{"no containers return in allocation response"},
+	Says:  "a device plugin gave an empty answer when the kubelet asked it for devices",
+	Cause: "the fault is in the plugin, whose log may say more; the kubelet keeps trying",
+}, {
+	ID:    "devices-not-chosen",
+	Texts: []Text{"unexpectedly allocated less resources than required. Requested: {requested}, Got: {chosen}"},
+	Says:  "the kubelet could choose only {chosen} of the {requested} devices that a container requests",
+	Cause: "possibly the plugin's devices changed while the kubelet was choosing; the kubelet keeps trying",
+}, {
+	ID: "device-allocation-raced",
+	Texts: []Text{`device allocation already in progress for pod "{uid}" container "{container}" resource "{resource}"`,
+		`device reservation disappeared for pod "{uid}" container "{container}" resource "{resource}"`},
+	Says:  "the kubelet could not reserve devices of {resource} for container {container}",
+	Cause: "possibly the kubelet was assigning or releasing the pod's devices at the same moment; the kubelet keeps trying",
+}, {
+	ID:    "device-file-unwritable",
+	Texts: []Text{`failed to write checkpoint file "kubelet_internal_checkpoint": {error}`},
+	Says:  "the kubelet cannot record which pod has which devices: {error}",
+	Cause: diskFails,
 }, {
 	ID: "driver-checkpoint-corrupt",
 	Texts: []Text{"unable to get checkpoint: checkpoint is corrupted", "unable to sync from checkpoint: checkpoint is corrupted",
