@@ -146,7 +146,7 @@ func (j *Job) Warnings() []string {
 	if j.Plan.after == nil || j.Plan.Refused() || len(j.Plan.Files) == 0 {
 		return nil
 	}
-	return j.Plan.after.RoutineRiskTexts()
+	return j.Plan.after.RestartWarnings()
 }
 
 // recoveryAdvice tells the operator how to bring back a kubelet that the job leaves down. steps may be empty.

@@ -71,7 +71,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 		return nil, err
 	}
 	r := &Result{Snapshot: snap, Options: o, Releases: in.Releases, AnyRelease: len(in.Releases) == 0}
-	r.Mismatches = append(findMismatches(snap, o.File), findBadClaims(snap, o.File)...)
+	r.Mismatches = slices.Concat(findMismatches(snap, o.File), findGonePlugins(snap, o.File), findBadClaims(snap, o.File))
 	for i, start := range starts {
 		planned := len(o.Settings) > 0 || isOtherRelease(snap, start.Release)
 		s := &Scenario{Node: atStart, Start: start, Find: find, Options: o, Planned: planned,

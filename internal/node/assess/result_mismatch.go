@@ -3,6 +3,7 @@ package assess
 import (
 	"fmt"
 	"slices"
+	"sync"
 
 	"k8s.io/utils/cpuset"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -61,6 +63,33 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	return all
 }
 
+// findGonePlugins returns a mismatch for each container that has devices of a resource which the kubelet has dropped. The kubelet
+// does that five minutes after it has lost the device plugin. onlyFile is the state file that the question is about, or "".
+func findGonePlugins(snap *node.Snapshot, onlyFile string) (all []Mismatch) {
+	const file = startup.DeviceCheckpoint
+	asksAboutDevices := snap.Only == "" && (onlyFile == "" || onlyFile == file)
+	state, _ := snap.IntactContent(file).(*kubelet.DeviceState)
+	// If no pod runs, as after a boot, the plugins have yet to start too.
+	if !asksAboutDevices || state == nil || snap.Running.Idle() {
+		return nil
+	}
+	pods := sync.OnceValue(snap.Inventory) // the inventory is costly, and rarely needed
+	for _, e := range state.PodDeviceEntries {
+		// An empty list counts as registered, because a starting kubelet writes one while it waits for the plugin.
+		_, isRegistered := state.RegisteredDevices[e.ResourceName]
+		isCutOff := e.ResourceName == "" // in the salvage of a truncated file
+		if isRegistered || isCutOff {
+			continue
+		}
+		// The kubelet keeps the entries of a pod that has ended until it next allocates a device.
+		if pod := pods().Pod(e.PodUID); pod != nil && pod.Presence == inventory.Exists {
+			m := holdings.Mismatch{Kind: holdings.PluginGone, Pod: e.PodUID, Container: e.ContainerName, Resource: e.ResourceName}
+			all = append(all, wordMismatch(snap, m))
+		}
+	}
+	return all
+}
+
 // wordMismatch describes how a container differs from its assignment. The result is m together with a finding, and with
 // the name of the state file that the container contradicts.
 func wordMismatch(n *node.Snapshot, m holdings.Mismatch) Mismatch {
@@ -98,6 +127,8 @@ func wordMismatch(n *node.Snapshot, m holdings.Mismatch) Mismatch {
 		return withFinding(cpuFile, finding.OtherSize, cpuCountPhrase(m.Requested), cpuCountPhrase(m.Assigned))
 	case holdings.OtherMemorySize:
 		return withFinding(memoryFile, finding.OtherSize, words.Size(m.Requested)+" of memory", words.Size(m.Assigned))
+	case holdings.PluginGone:
+		return withFinding(startup.DeviceCheckpoint, finding.PluginGone, m.Resource)
 	}
 	return withFinding(startup.DeviceCheckpoint, finding.NoDeviceFile, m.DeviceFile)
 }

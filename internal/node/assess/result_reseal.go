@@ -38,7 +38,8 @@ func RisksOfEdit(ofFile, ofNode *Result) []Risk {
 	risks := filter(ofNode.Risks(), func(r Risk) bool { return r.Kind == AtAdmission })
 	risks = append(risks, ofFile.Risks()...)
 	for _, m := range ofFile.Mismatches {
-		if m.Kind == holdings.Intruder { // the kubelet moves this container within the shared pool, so it loses nothing
+		// The kubelet moves an intruder within the shared pool, so it loses nothing. A plugin's absence does not depend on the edit.
+		if m.Kind == holdings.Intruder || m.Kind == holdings.PluginGone {
 			continue
 		}
 		mismatch := Risk{Kind: LostAssignments, File: file, Pods: []string{m.Pod}, Text: ofFile.WithPodNames(m.Finding.Message)}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
 // Risk is one way in which a start of the kubelet may harm running pods. ckpt-fix.pending stores risks as JSON.
@@ -64,8 +65,14 @@ func (r *Result) Risks() (all []Risk) {
 	return all
 }
 
-// RoutineRiskTexts returns the warnings about pods that have no running app container, and that any restart may reject.
-func (r *Result) RoutineRiskTexts() (texts []string) {
+// RestartWarnings returns the warnings that matter before any restart of the kubelet. They are about device plugins that have gone,
+// and about pods without a running app container.
+func (r *Result) RestartWarnings() (texts []string) {
+	for _, m := range r.Mismatches {
+		if m.Kind == holdings.PluginGone {
+			texts = append(texts, m.Finding.Message)
+		}
+	}
 	for _, p := range (routineRiskCheck{baseCheck{r.mainChecker()}}).find() {
 		texts = append(texts, p.Finding.Message)
 	}

@@ -36,6 +36,8 @@ const (
 	NoDeviceFile
 	// BadClaim means that a resource claim disagrees with its driver or its CDI files. [Compare] never returns this kind.
 	BadClaim
+	// PluginGone means that the kubelet has dropped the device plugin of the container. [Compare] never returns this kind.
+	PluginGone
 )
 
 // Mismatch is one difference between a container and the state files.
@@ -46,6 +48,7 @@ type Mismatch struct {
 	Victims             []string // pods on whose exclusive CPUs it runs
 	Requested, Assigned uint64   // CPUs or bytes
 	DeviceFile          string
+	Resource            string // of a device plugin
 	// OwnCpusetIsRight is set for OtherCPUs and Intruder if the fault is only in the CPUs that the kernel grants.
 	OwnCpusetIsRight bool
 }

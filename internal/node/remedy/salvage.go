@@ -2,8 +2,10 @@ package remedy
 
 import (
 	"bytes"
+	"maps"
 	"regexp"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
@@ -22,6 +24,9 @@ func (p *planner) salvage(file string) *Step {
 	lacksOnlyEndOfChecksum := truncated && bytes.HasPrefix(readable, old) && endsInChecksum.Match(old)
 	if lacksOnlyEndOfChecksum { // nothing is lost
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}
+	}
+	if truncated && file == startup.DeviceCheckpoint {
+		readable = p.withResourcesOfEntries(readable)
 	}
 	if recordsResizes(file) && p.input.Running.Idle() {
 		return nil // the pods' specs are a safer source than values that no checksum confirms
@@ -52,6 +57,23 @@ func (p *planner) salvage(file string) *Step {
 		step.Basis = "the file cannot be repaired without a loss"
 	}
 	return step
+}
+
+// withResourcesOfEntries completes the readable part of a truncated device file, whose registered resources may have been cut off.
+// Each missing resource gets an empty list, as a starting kubelet writes it. Otherwise its plugin would seem to have gone.
+func (p *planner) withResourcesOfEntries(readable []byte) []byte {
+	state, _ := p.input.ContentOf(startup.DeviceCheckpoint, readable).(*kubelet.DeviceState)
+	if state == nil {
+		return readable
+	}
+	registered := map[string][]string{}
+	for _, e := range state.PodDeviceEntries {
+		if e.ResourceName != "" { // the cut may be within the entry
+			registered[e.ResourceName] = []string{}
+		}
+	}
+	maps.Copy(registered, state.RegisteredDevices)
+	return p.encode(&kubelet.DeviceState{PodDeviceEntries: state.PodDeviceEntries, RegisteredDevices: registered})
 }
 
 // proposeReadablePart returns a step that writes readable in place of the damaged file. The content is adapted to the node if
