@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -85,15 +86,23 @@ func TestGonePluginIsNoRiskOfAnEdit(t *testing.T) {
 }
 
 func TestSalvagedDeviceFileHasNoGonePlugin(t *testing.T) {
-	for _, cutBefore := range []string{`"ResourceName"`, `"AllocResp"`, `"RegisteredDevices"`, `example.com/gpu":[`} {
+	cutBefore := func(part string) func(string) string {
+		return func(text string) string { return text[:strings.Index(text, part)] }
+	}
+	for name, damage := range map[string]func(string) string{
+		"cut in an entry":       cutBefore(`"ResourceName"`),
+		"cut after the entries": cutBefore(`"RegisteredDevices"`),
+		"cut in the resource":   cutBefore(`/gpu":[`),
+		"resource overwritten":  strings.NewReplacer(`gpu":["gpu-`, `XYZ":["abc-`).Replace,
+	} {
 		dir := incident(t, pluginJustStopped)
-		rewriteFile(t, dir+deviceFileOfNode, func(text string) string { return text[:strings.Index(text, cutBefore)] })
+		rewriteFile(t, dir+deviceFileOfNode, damage)
 		says(t, "fix --yes --allow-loss "+dir, exitGood, "Done: wrote kubelet_internal_checkpoint")
 		if _, out, _ := runCkpt("verify", dir); strings.Contains(out, "cannot start again") {
-			t.Errorf("cut before %s: after the repair, verify says\n%s", cutBefore, out)
+			t.Errorf("%s: after the repair, verify says\n%s", name, out)
 		}
 		if repaired, err := os.ReadFile(dir + deviceFileOfNode); err != nil || bytes.Contains(repaired, []byte(`"":[]`)) {
-			t.Errorf("cut before %s: want no resource without a name, got %s, %v", cutBefore, repaired, err)
+			t.Errorf("%s: want no resource without a name, got %s, %v", name, repaired, err)
 		}
 	}
 }
@@ -102,7 +111,7 @@ func TestSalvagedDeviceFileHasNoGonePlugin(t *testing.T) {
 func TestErrorsOfTheDeviceManager(t *testing.T) {
 	const (
 		event     = "lab  5s  Warning  Failed  pod/train  Error: "
-		rejection = "lab  5s  Warning  UnexpectedAdmissionError  pod/train  Allocate failed due to "
+		rejection = "lab  5s  Warning  UnexpectedAdmissionError  pod/train  "
 		logged    = `E0104 04:30:18.000000     900 pod_workers.go:1324] "Error syncing pod, skipping" ` +
 			`err="failed to \"StartContainer\" for \"c0\" with CreateContainerConfigError: \"`
 		container = `pod "` + pinnedUID + `" container "c0" resource "example.com/gpu"`
@@ -127,12 +136,22 @@ func TestErrorsOfTheDeviceManager(t *testing.T) {
 		for text, want := range map[string]string{
 			event + err: "pod lab/train had to wait: ",
 			logged + strings.ReplaceAll(err, `"`, `\\\"`) + `\"" pod="lab/train"`: "pod lab/train had to wait: ",
-			rejection + err + ", which is unexpected":                             "the kubelet did not admit pod lab/train: ",
+			rejection + "Update plugin resources failed due to " + err:            "the kubelet did not admit pod lab/train: ",
+			`I0104 04:30:18.000000     900 event.go:389] "Event occurred" object="lab/train" type="Warning" reason="Failed" message=` +
+				strconv.Quote("Error: "+err): "pod lab/train had to wait: ",
+			rejection + "Allocate failed due to " + err + ", which is unexpected": "the kubelet did not admit pod lab/train: ",
 		} {
 			code, out := runWithInput(text+"\n", "explain", "-")
 			if code != exitBad || strings.Count(out, want) != 1 || strings.Count(out, "pod lab/train") != 1 {
 				t.Errorf("%s: exit code %d, want 1 and only %q in\n%s", text, code, want, out)
 			}
 		}
+	}
+}
+
+func TestEndpointOfAnotherProgramIsNoDevicePlugin(t *testing.T) {
+	const line = `Jan 04 04:30:18 node-1 agent[55]: level=warning msg="error: endpoint 1234 has been stopped"`
+	if code, out := runWithInput(line+"\n", "explain", "-"); code != exitUndecided {
+		t.Errorf("exit code %d, want 3:\n%s", code, out)
 	}
 }

@@ -25,7 +25,7 @@ var (
 	OtherSize    = Row{"assignment-size-mismatch", Warning, "%s requests %s, but is assigned %s", recreate + "; " + MayNotReturn}
 	NoDeviceFile = Row{"device-file-missing", Warning, "%s is assigned %s, which does not exist",
 		recreate + ", so that the device plugin is asked again; " + MayNotReturn}
-	// The message says what to do first, because a bad answer and the plan of a repair show no hints.
+	// The message includes the advice, because a bad answer and the plan of a repair show no hints.
 	PluginGone = Row{DeviceNotRegistered.Code, Warning,
 		"%s cannot start again until the device plugin for %s registers; bring the plugin back before you restart a running kubelet",
 		"check that the device plugin runs on this node, and read its log"}

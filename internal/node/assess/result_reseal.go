@@ -38,7 +38,7 @@ func RisksOfEdit(ofFile, ofNode *Result) []Risk {
 	risks := filter(ofNode.Risks(), func(r Risk) bool { return r.Kind == AtAdmission })
 	risks = append(risks, ofFile.Risks()...)
 	for _, m := range ofFile.Mismatches {
-		// The kubelet moves an intruder within the shared pool, so it loses nothing. A plugin's absence does not depend on the edit.
+		// The kubelet moves an intruder within the shared pool, so it loses nothing. No edit can take a plugin away.
 		if m.Kind == holdings.Intruder || m.Kind == holdings.PluginGone {
 			continue
 		}

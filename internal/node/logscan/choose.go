@@ -70,7 +70,8 @@ func (r *record) isGenuine(m match, all []match, who speaker, isFatal bool) bool
 		return false
 	}
 	// The device manager has the same errors at admission. The message around them then says that the pod was rejected.
-	if m.effect == message.Blocks && r.comesAfter(m, "allocatefaileddueto") {
+	wrapsIt := func(outer match) bool { return outer.effect == message.Rejects && outer.end() == m.starts[0] }
+	if m.effect == message.Blocks && slices.ContainsFunc(all, wrapsIt) {
 		return false
 	}
 	isShortened := m.omittedManager != "" || (m.isShort && !r.isTruncated)
@@ -97,11 +98,6 @@ func (r *record) isGenuine(m match, all []match, who speaker, isFatal bool) bool
 	// Otherwise a Common message about a pod counts only if the record also has a distinctive message with the same effect.
 	confirmsEffect := func(other match) bool { return other.effect == m.effect && other.entry.Rank != message.Common }
 	return slices.ContainsFunc(all, confirmsEffect)
-}
-
-// comesAfter reports whether the record has the given letters directly before the match m.
-func (r *record) comesAfter(m match, letters string) bool {
-	return bytes.HasSuffix(r.letters[:m.starts[0]], []byte(letters))
 }
 
 // isErrorOfDriver reports whether a record with an error about some checkpoint is a DRA driver's. isFatal is set if the program

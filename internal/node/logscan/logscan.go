@@ -11,6 +11,7 @@
 package logscan
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"maps"
@@ -216,17 +217,21 @@ func (s *scanner) addMessage(r *record, m match, who speaker) {
 	if isAboutKubelet := m.effect == message.Stops || m.effect == message.Ignores; !isAboutKubelet {
 		pod = s.podOf(r)
 	}
-	if m.effect == message.Rejects {
-		// The device manager also allocates when the kubelet creates a container whose devices it does not know. The pod then waits.
-		isInEvent := r.hasWords("warningfailed") && r.comesAfter(m, "error")
-		if isInEvent || r.comesAfter(m, "createcontainerconfigerror") {
-			f.Effect = message.Blocks
-		} else {
-			s.classifyDenial(r, &f)
-		}
+	// The device manager also allocates when the kubelet creates a container whose devices it does not know. The pod then waits.
+	if f.Effect == message.Rejects && r.isErrorOfContainer(m) {
+		f.Effect = message.Blocks
+	}
+	if f.Effect == message.Rejects {
+		s.classifyDenial(r, &f)
 	}
 	s.IsLog = true
 	s.addFinding(f, pod)
+}
+
+// isErrorOfContainer reports whether the words before m show that the kubelet could not create a container, in a log or an event.
+func (r *record) isErrorOfContainer(m match) bool {
+	comesAfter := func(letters string) bool { return bytes.HasSuffix(r.letters[:m.starts[0]], []byte(letters)) }
+	return comesAfter("createcontainerconfigerror") || comesAfter("messageerror") || (comesAfter("error") && r.hasWords("warningfailed"))
 }
 
 var (

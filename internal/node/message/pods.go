@@ -207,11 +207,12 @@ var waitingPod = Topic{Title: "A pod waits for its claims or devices", Effect: B
 	ID:    "devices-not-recorded",
 	Texts: []Text{"no devices found allocated in local cache for pod {uid}, container {container}, resource {resource}"},
 	Says:  "the kubelet has no record of the devices of {resource} that container {container} needs",
-	Cause: "possibly kubelet_internal_checkpoint was lost, or replaced by an older copy; a new pod gets devices again",
+	Cause: "possibly kubelet_internal_checkpoint was lost, or replaced by an older copy; the pod must be recreated to get devices again",
 	Next:  verify,
 }, {
-	ID:    "plugin-stopped",
-	Texts: []Text{"Error: endpoint {} has been stopped", "CreateContainerConfigError: endpoint {} has been stopped"},
+	ID: "plugin-stopped",
+	// The kubelet prints a struct that begins with a mutex. Without that beginning, other programs' errors would match.
+	Texts: []Text{"Error: endpoint &{{0 0} {} has been stopped", "CreateContainerConfigError: endpoint &{{0 0} {} has been stopped"},
 	Says:  "a device plugin was disconnected when the kubelet asked it for devices",
 	Cause: "possibly the plugin has stopped or is restarting; the kubelet keeps trying",
 }, {
@@ -231,8 +232,9 @@ var waitingPod = Topic{Title: "A pod waits for its claims or devices", Effect: B
 	Says:  "the kubelet could not reserve devices of {resource} for container {container}",
 	Cause: "possibly the kubelet was assigning or releasing the pod's devices at the same moment; the kubelet keeps trying",
 }, {
-	ID:    "device-file-unwritable",
-	Texts: []Text{`failed to write checkpoint file "kubelet_internal_checkpoint": {error}`},
+	ID: "devices-not-stored",
+	Texts: []Text{`Error: failed to write checkpoint file "kubelet_internal_checkpoint": {error}`,
+		`CreateContainerConfigError: failed to write checkpoint file "kubelet_internal_checkpoint": {error}`},
 	Says:  "the kubelet cannot record which pod has which devices: {error}",
 	Cause: diskFails,
 }, {

@@ -25,7 +25,7 @@ func (p *planner) salvage(file string) *Step {
 	if lacksOnlyEndOfChecksum { // nothing is lost
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}
 	}
-	if truncated && file == startup.DeviceCheckpoint {
+	if file == startup.DeviceCheckpoint {
 		readable = p.withResourcesOfEntries(readable)
 	}
 	if recordsResizes(file) && p.input.Running.Idle() {
@@ -59,7 +59,7 @@ func (p *planner) salvage(file string) *Step {
 	return step
 }
 
-// withResourcesOfEntries completes the readable part of a truncated device file, whose registered resources may have been cut off.
+// withResourcesOfEntries completes the readable part of a device file, whose registered resources may be damaged or cut off.
 // Each missing resource gets an empty list, as a starting kubelet writes it. Otherwise its plugin would seem to have gone.
 func (p *planner) withResourcesOfEntries(readable []byte) []byte {
 	state, _ := p.input.ContentOf(startup.DeviceCheckpoint, readable).(*kubelet.DeviceState)
