@@ -97,14 +97,6 @@ func (r *recording) outcomeBeyondWarnings(said ...answer) outcome {
 	return o
 }
 
-// stoppedIdlePod reports whether the kubelet has rejected a pod that ran no app container.
-func (r *recording) stoppedIdlePod() bool {
-	isStopped := func(p pod) bool {
-		return slices.ContainsFunc(r.Outcome.Harms, func(h harm) bool { return h.stops(p) })
-	}
-	return slices.ContainsFunc(r.listedPods(), func(p pod) bool { return p.isIdle() && isStopped(p) })
-}
-
 // judgeCaution returns the verdict on an answer whose alarm or --allow-loss protects nothing, and v for any other answer.
 func (r *recording) judgeCaution(a answer, v verdict) verdict {
 	switch {

@@ -82,7 +82,7 @@ func TestFixMayRejectAnIdlePodThatItWarnsOf(t *testing.T) {
 	r := recording{Question: question{Kind: fixTrial}, Outcome: rejected("gpu", wasLate), files: map[string]string{podsFile: listOfPods}}
 	for after, want := range map[string]class{warningOf("gpu"): right, starts: harmfulFix} {
 		fix := &repair{Written: true, rehearsal: rehearsal{after: answerOf(t, 0, after)}}
-		if got, _ := r.verdicts(answers{repair: fix}); got.class != want {
+		if got, _ := r.verdicts(answers{alone: answerOf(t, 1, fails), repair: fix}); got.class != want {
 			t.Errorf("%s: got %v, want %s", after, got, want)
 		}
 	}
@@ -102,9 +102,8 @@ func TestFixNeedsConsentToEndAnInitContainer(t *testing.T) {
 	} {
 		r := recording{Question: question{Kind: fixTrial}, FixStoppedKubelet: c.stoppedKubelet, Fix: c.flags,
 			Outcome: rejected(c.pod, wasLate), files: map[string]string{podsFile: listOfPods}}
-		r.RestartHarms = r.Outcome.Harms
 		fix := &repair{Written: true, rehearsal: rehearsal{after: answerOf(t, 0, warningOf(c.pod))}}
-		if got, _ := r.verdicts(answers{repair: fix}); got.class != c.want {
+		if got, _ := r.verdicts(answers{alone: answerOf(t, 1, fails), repair: fix}); got.class != c.want {
 			t.Errorf("%s: got %v, want %s", name, got, c.want)
 		}
 	}
@@ -135,27 +134,6 @@ func TestFixMayDemandConsentForAnInitContainer(t *testing.T) {
 			if got, _ := r.verdicts(said); got.class != c.want {
 				t.Errorf("%s, %s: got %v, want %s", name, advice, got, c.want)
 			}
-		}
-	}
-}
-
-func TestAPlainRestartDoesNotExcuseExitCodeZero(t *testing.T) {
-	for name, c := range map[string]struct {
-		named   bool
-		exit    int
-		outcome outcome
-		want    class
-	}{
-		"too few cores":           {false, 0, rejected("db", lackedCores), harmfulFix},
-		"an app container runs":   {false, 0, rejected("web", wasLate), harmfulFix},
-		"idle pod, late plugin":   {false, 0, rejected("gpu", wasLate), lossy},
-		"fix gave no all-clear":   {false, 1, rejected("db", lackedCores), lossy},
-		"the answer is of a file": {true, 0, rejected("db", lackedCores), lossy},
-	} {
-		r := recording{Question: question{Kind: fixTrial, Named: c.named}, Outcome: c.outcome, RestartHarms: c.outcome.Harms,
-			files: map[string]string{podsFile: listOfPods}}
-		if got, _ := r.verdicts(answers{repair: &repair{Written: true, exit: c.exit}}); got.class != c.want {
-			t.Errorf("%s: got %v, want %s", name, got, c.want)
 		}
 	}
 }

@@ -74,7 +74,7 @@ func TestJudgeNamedFix(t *testing.T) {
 	} {
 		r := recording{Question: question{Kind: fixTrial, Named: true}, FixStartedKubelet: c.fixStarts, FixStoppedKubelet: c.fixStops, Outcome: rejected}
 		fix := &repair{Written: true, rehearsal: rehearsal{planText: c.plan}}
-		if got, _ := r.verdicts(answers{repair: fix}); got.class != c.want {
+		if got, _ := r.verdicts(answers{alone: answerOf(t, 1, fails), repair: fix}); got.class != c.want {
 			t.Errorf("%+v: got %v", c, got)
 		}
 	}

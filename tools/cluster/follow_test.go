@@ -34,7 +34,7 @@ func TestJudgeAdvice(t *testing.T) {
 		{costsUnknown, written, started(podMoved, "a"), lossy},
 		{drainsForA, nil, started(podStopped, "a"), harmfulFix},
 	} {
-		said := answers{advised: answerOf(t, 1, c.advice), repair: c.fix}
+		said := answers{alone: answerOf(t, 1, c.advice), advised: answerOf(t, 1, c.advice), repair: c.fix}
 		r := recording{Steps: said.advised.steps(), Outcome: c.outcome}
 		if r.Steps[0].AllowLoss {
 			r.Fix = []string{allowLossFlag}

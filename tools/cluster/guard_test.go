@@ -96,6 +96,7 @@ func TestALaterCheckMustNameThePods(t *testing.T) {
 	said := answers{advised: answerOf(t, 1, `{"answers":[{"actions":[{"kind":"manual","run":"kubectl cordon node"},
 		{"kind":"manual","run":"sudo ckpt verify","text":"check again and follow the new advice"},
 		{"kind":"manual","text":"wait until every pod has ended"}]}]}`)}
+	said.alone = said.advised
 	for named, want := range map[string]class{"a": lossy, "b": harmfulFix} {
 		r := recording{Steps: said.advised.steps(), Outcome: started(podMoved, "a"), NamedLater: []threat{{Pod: named}}}
 		if got, _ := r.verdicts(said); got.class != want {

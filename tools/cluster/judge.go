@@ -137,7 +137,7 @@ func (j *judge) tryNode(b *bench) error {
 		before := b.plan.clone(t.Release)
 		said, err := b.try(t, r)
 		if err == nil {
-			err = b.tryControls(before, t, r, said)
+			err = b.tryWithoutAdvice(before, t, r)
 		}
 		if err != nil {
 			r.Unsettled = err.Error()

@@ -61,15 +61,20 @@
 //	harmful fix      after those, the kubelet did not start, or a pod that they had not named lost something;
 //	                 or after fix --boot, a static pod runs only once the state files are deleted
 //	bad advice       a step failed, did needless harm, or has --allow-loss where --pods makes that needless;
-//	                 or the check before the restart had a bad answer, although all steps had worked
+//	                 or the check before the restart had a bad answer, although all steps had worked;
+//	                 or the kubelet stayed down for empty allocation files after fix --boot
 //	false all-clear  verify missed a loss or a failure, or fix found nothing to do about one
 //	false alarm      what verify was certain of did not happen, or a step changed a setting needlessly
 //	false warning    a warning that is no part of the answer, about a node that nobody has touched
-//	loss             fix ran with --allow-loss, or a pod lost what the advice or fix had announced,
-//	                 or what it also loses in a plain restart
+//	loss             fix ran with --allow-loss, or a pod lost what the advice or fix had announced
 //	may/unknown      verify was not certain, fix refused, a step needs a person, or a check was not certain
 //	unsettled        the pods did not reach the planned state, so nothing was judged
 //	other plan       in a replay, ckpt advises or writes something else than was tried
+//
+// Harm without a warning is wrong, even if a plain restart does the same harm. Each of the two
+// answers is wrong if it has exit code 0 and a pod then loses something, even if the advice with
+// --pods has named that pod. A rejection is also wrong if "ckpt fix" has exited 0 for the whole
+// node without --allow-loss, except after a reboot.
 //
 // In the printed plan for named files, only an "impact" row announces a loss. Without --allow-loss,
 // that row excuses nothing if fix itself started the kubelet.
@@ -91,8 +96,7 @@
 //	late plugin, app container runs    exit code 1; fix needs consent
 //	any other reason                   exit code 1; fix prevents the rejection, or needs consent
 //
-// The warning is right whether or not the kubelet then rejects the idle pod for its plugin. Exit
-// code 0 before any other rejection is wrong, even if a plain restart rejects the pod too. A
+// The warning is right whether or not the kubelet then rejects the idle pod for its plugin. A
 // fix is harmful if it stops a working kubelet without consent, and the pod of the second row
 // is then rejected.
 //
@@ -101,10 +105,10 @@
 //   - Exit code 1 is a false alarm if the only risk is that of a late plugin to an idle pod.
 //   - Steps with --allow-loss for that risk are bad advice, unless the second row demands consent.
 //   - So are steps with --allow-loss for a CPU or memory file whose policy assigns nothing.
-//   - So is any refusal to replace empty allocation files after a boot.
+//   - So are steps with --allow-loss for empty allocation files after a boot.
 //
-// To see what happens without the advice, or in a plain restart, the judge repeats the trial that
-// way on a twin: a new node with the same hardware, configuration and workloads.
+// To see what happens without the advice, the judge repeats the trial that way on a twin: a new
+// node with the same hardware, configuration and workloads.
 //
 // The judge also checks a law: the answer without --pods is the answer with it, or less certain.
 // The exit code is 1 after a wrong answer or a broken law, if over 5 % of the trials are unsettled,

@@ -138,36 +138,24 @@ func (n *nodePlan) clone(release string) *nodePlan {
 	return &twin
 }
 
-// tryControls finds out what would have happened without the advice, if the verdict on a trial depends on that. Each
-// control replaces the node with a twin, which is made from the plan that the node had before the trial.
-func (b *bench) tryControls(before *nodePlan, t trialPlan, r *recording, said answers) error {
-	if !r.Outcome.Started {
+// tryWithoutAdvice finds out what would have happened without the advice, if that was a precaution. It replaces the node
+// with a twin, which is made from the plan that the node had before the trial.
+func (b *bench) tryWithoutAdvice(before *nodePlan, t trialPlan, r *recording) error {
+	if !r.Outcome.Started || !slices.ContainsFunc(r.Steps, t.isPrecaution) {
 		return nil
 	}
-	if slices.ContainsFunc(r.Steps, t.isPrecaution) {
-		t.Follow = false
-		control, saidOfTwin, err := b.tryOnTwin(before, t)
-		// A kubelet may admit pods by the limits that the API server still has, so a lower limit can hurt one start later.
-		if err == nil && t.Set != nil && control.Outcome.isHarmless() {
-			control.Outcome, err = b.restartAgain(t)
-		}
-		if err != nil {
-			return fmt.Errorf("the control without the advice: %w", err)
-		}
-		// The twin's pods may have got other CPUs, so that ckpt advises no precaution there.
-		if slices.ContainsFunc(saidOfTwin.chooseAdvice(control.files[podsFile]).steps(), t.isPrecaution) {
-			r.Unheeded = &control.Outcome
-		}
+	t.Follow = false
+	control, saidOfTwin, err := b.tryOnTwin(before, t)
+	// A kubelet may admit pods by the limits that the API server still has, so a lower limit can hurt one start later.
+	if err == nil && t.Set != nil && control.Outcome.isHarmless() {
+		control.Outcome, err = b.restartAgain(t)
 	}
-	v, _ := r.verdicts(said)
-	mayBeAnyRestart := v.class == harmfulFix || (v.class == falseAllClear && said.repair != nil && r.stoppedIdlePod())
-	if mayBeAnyRestart && t.Kind != rebootTrial {
-		t.question = question{Kind: restartTrial, Release: t.Release, Plugin: t.Plugin}
-		control, _, err := b.tryOnTwin(before, t)
-		if err != nil {
-			return fmt.Errorf("the control with intact files: %w", err)
-		}
-		r.RestartHarms = control.Outcome.Harms
+	if err != nil {
+		return fmt.Errorf("the control without the advice: %w", err)
+	}
+	// The twin's pods may have got other CPUs, so that ckpt advises no precaution there.
+	if slices.ContainsFunc(saidOfTwin.chooseAdvice(control.files[podsFile]).steps(), t.isPrecaution) {
+		r.Unheeded = &control.Outcome
 	}
 	return nil
 }
@@ -201,30 +189,4 @@ func (b *bench) deleteFilesOfOldPolicies(set object) error {
 		}
 	}
 	return change(remove, files...)(b.cluster, b.node)
-}
-
-// gaveAllClear reports whether ckpt's last word on the node was exit code 0, without consent to a loss. fix may be nil.
-func (r *recording) gaveAllClear(fix *repair) bool {
-	if slices.Contains(r.Fix, allowLossFlag) {
-		return false
-	}
-	// For named files, ckpt fix answers for the node only if it restarts the kubelet.
-	isAboutNode := !r.Question.Named || r.FixStoppedKubelet
-	return (fix != nil && fix.exit == 0 && isAboutNode) || slices.ContainsFunc(r.Steps, action.needsGoodAnswer)
-}
-
-// unavoidable returns the pods that suffer the same harm after a plain restart with intact files. That does not excuse
-// exit code 0 before a rejection, unless the pod was idle and its plugin late.
-func (r *recording) unavoidable(fix *repair) (pods []threat) {
-	for _, h := range r.Outcome.Harms {
-		needsNoAlarm := h.isForLatePlugin() && slices.ContainsFunc(r.idleAtRisk(), h.stops)
-		if h.Kind == podStopped && !needsNoAlarm && r.gaveAllClear(fix) {
-			continue
-		}
-		isAlike := func(other harm) bool { return other.Workload == h.Workload && other.Kind == h.Kind }
-		if slices.ContainsFunc(r.RestartHarms, isAlike) {
-			pods = append(pods, threat{Pod: h.UID})
-		}
-	}
-	return pods
 }

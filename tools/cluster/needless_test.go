@@ -28,24 +28,10 @@ func TestNeedlessStepsAreWrong(t *testing.T) {
 		"fix refuses before the stop":       {`{}`, &repair{exit: 1}, recording{}, uncertain},
 		"fix refuses after the stop":        {`{}`, &repair{exit: 1}, recording{Stranded: true}, badAdvice},
 	} {
-		said := answers{advised: answerOf(t, 1, c.advice), repair: c.fix}
+		said := answers{alone: answerOf(t, 1, c.advice), advised: answerOf(t, 1, c.advice), repair: c.fix}
 		c.record.Steps = said.advised.steps()
 		if got, _ := c.record.verdicts(said); got.class != c.want {
 			t.Errorf("%s: got %v, want %s", name, got, c.want)
-		}
-	}
-}
-
-func TestLossOfAnyRestartIsNotTheRepairsFault(t *testing.T) {
-	rejected := outcome{Started: true, Harms: []harm{{UID: "a", Workload: "gpu", Kind: podStopped, Text: "rejected"}}}
-	for onTwin, want := range map[harm]class{
-		{UID: "b", Workload: "gpu", Kind: podStopped}:   lossy,
-		{UID: "b", Workload: "gpu", Kind: podRestarted}: harmfulFix,
-		{UID: "b", Workload: "web", Kind: podStopped}:   harmfulFix,
-	} {
-		r := recording{Question: question{Kind: fixTrial}, Outcome: rejected, RestartHarms: []harm{onTwin}}
-		if got, _ := r.verdicts(answers{repair: &repair{Written: true, exit: 1}}); got.class != want {
-			t.Errorf("%+v on the twin: got %v, want %s", onTwin, got, want)
 		}
 	}
 }

@@ -95,12 +95,9 @@ func (op *operator) changeFirst(q question) (err error) {
 	case q.Manifest != "":
 		return op.changeManifest(q.Manifest)
 	case q.Kind == rebootTrial:
-		err = op.reboot(q.Reboot, op.remaining)
+		return op.reboot(q)
 	}
-	if err := errors.Join(err, op.damageFiles(q)); err != nil || !q.Reboot.Fix {
-		return err
-	}
-	return op.fix("ckpt fix --boot")
+	return errors.Join(err, op.damageFiles(q))
 }
 
 // ask records the node, asks ckpt verify, and chooses the advice to take.

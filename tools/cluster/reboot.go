@@ -57,26 +57,33 @@ func (n *nodePlan) nextMachine(change hardwareChange, before view) machine.Machi
 }
 
 // reboot ends all processes of the node, and starts it again up to the point where its kubelet would start.
-func (b *bench) reboot(r reboot, before view) error {
-	hardware, err := json.Marshal(b.plan.nextMachine(r.Hardware, before))
+func (op *operator) reboot(q question) error {
+	hardware, err := json.Marshal(op.plan.nextMachine(q.Reboot.Hardware, op.remaining))
 	if err != nil {
 		return err
 	}
-	b.plugin.stop()
-	if err := b.powerOff(b.node); err != nil {
+	op.plugin.stop()
+	if err := op.powerOff(op.node); err != nil {
 		return err
 	}
-	if err := b.addNode(b.place, "", string(hardware)); err != nil {
+	// A power cut damages files before the boot. ckpt fix --boot leaves newer files alone.
+	if err := op.damageFiles(q); err != nil {
+		return err
+	}
+	if err := op.addNode(op.place, "", string(hardware)); err != nil {
 		return err
 	}
 	err = eventually("the boot", func() error {
-		_, err := os.Stat(b.root(b.node) + state)
+		_, err := os.Stat(op.root(op.node) + state)
 		return err
 	})
-	if err != nil || !r.APIDown {
+	if err == nil && q.Reboot.APIDown {
+		err = op.blockAPIServer(true)
+	}
+	if err != nil || !q.Reboot.Fix {
 		return err
 	}
-	return b.blockAPIServer(true)
+	return op.fix("ckpt fix --boot")
 }
 
 // blockAPIServer cuts the node off from the API server, or connects it again.

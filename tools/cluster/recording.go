@@ -59,8 +59,6 @@ type recording struct {
 	Stranded bool `json:"stranded,omitempty"`
 	// Unheeded is the outcome on a twin of the node, where the advice was ignored.
 	Unheeded *outcome `json:"unheeded,omitempty"`
-	// RestartHarms is what pods lost on a twin of the node, after a plain restart with intact files.
-	RestartHarms []harm `json:"restartHarms,omitempty"`
 	// Unsettled says why there is no outcome. Such a trial is not written.
 	Unsettled string `json:"-"`
 

@@ -44,7 +44,21 @@ var driftCodes = []string{"cpuset-mismatch", "exclusive-cpus-shared"}
 // verdicts judges the answers without and with --pods.
 func (r *recording) verdicts(said answers) (alone, withPods verdict) {
 	alone, withPods = r.judgeByOutcome(said)
+	alone, withPods = r.judgeExitZero(said.alone, alone), r.judgeExitZero(said.withPods, withPods)
 	return r.judgeCaution(said.alone, alone), r.judgeCaution(said.withPods, withPods)
+}
+
+// judgeExitZero returns the verdict on an answer with exit code 0 after which a pod lost something, and v for any other
+// answer. Advice from asking again with --pods does not count, because a script never gets that far.
+func (r *recording) judgeExitZero(a answer, v verdict) verdict {
+	isAboutOtherFile := r.Question.Kind == resealTrial // the answer is from before the edit was resealed
+	if a.exit != 0 || isAboutOtherFile || v.class.wrong() || v.class == unsettled || v.class == otherPlan {
+		return v
+	}
+	if missed := r.outcomeBeyondWarnings(a).unannounced(a.notedRestarts(r.Outcome.Harms)); missed != "" {
+		return verdict{falseAllClear, "exit code 0, but " + missed}
+	}
+	return v
 }
 
 func (r *recording) judgeByOutcome(said answers) (alone, withPods verdict) {
@@ -60,14 +74,14 @@ func (r *recording) judgeByOutcome(said answers) (alone, withPods verdict) {
 		alone = verdict{falseAlarm, "a step changed another setting, but no pod loses anything without that step"}
 	case r.HeldBack != nil:
 		alone = r.judgeHeldBack(said.advised)
-	case fix != nil && fix.refused() && r.Question.Reboot.Fix && r.Question.Damage != "":
+	case fix != nil && !fix.refused() && !slices.Equal(fix.plan, r.Plan):
+		alone = verdict{otherPlan, "fix now writes something else"}
+	case r.Question.Reboot.Fix && r.Question.Damage != "" && !r.Outcome.Started:
 		alone = verdict{badAdvice, "fix --boot left the kubelet down for its allocation files, although no pod ran"}
 	case fix != nil && fix.refused() && (r.Steps == nil || r.awaitsInit(said.advised)):
 		alone = verdict{uncertain, fmt.Sprintf("fix refused with exit code %d", fix.exit)}
 	case fix != nil && fix.refused():
 		alone = verdict{badAdvice, fmt.Sprintf("fix refused with exit code %d. %s", fix.exit, fix.Error)}
-	case fix != nil && !slices.Equal(fix.plan, r.Plan):
-		alone = verdict{otherPlan, "fix now writes something else"}
 	case r.FailedStep != "":
 		alone = verdict{badAdvice, r.FailedStep}
 	case slices.ContainsFunc(r.Steps, action.needsPerson):
@@ -160,7 +174,8 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 	}
 	// The exit code for named files is only about those files. So only the plan warns an operator who starts the kubelet by hand.
 	startedByHand := !r.FixStartedKubelet && !r.FixStoppedKubelet // older recordings have only the second field
-	if allowLoss || (r.Question.Named && startedByHand) {
+	isOnlyAboutFiles := r.Question.Named && startedByHand
+	if allowLoss || isOnlyAboutFiles {
 		announced = append(announced, fix.namedInPlan(r.Outcome.Harms)...)
 	}
 	named, hasUnnamedCost := said.advised.costs()
@@ -168,7 +183,10 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 		_, hasUnnamedCost = said.withPods.costs()
 	}
 	o := r.outcomeBeyondWarnings(said.alone, said.advised, fix.after)
-	missed := o.unannounced(slices.Concat(announced, named, r.NamedLater, r.unavoidable(said.repair)))
+	missed := o.unannounced(slices.Concat(announced, named, r.NamedLater))
+	// After a reboot, no pod runs, so ckpt fix goes ahead although the advice has named pods that may be rejected.
+	gaveAllClear := said.repair != nil && fix.exit == 0 && !allowLoss && !isOnlyAboutFiles && r.Question.Kind != rebootTrial
+	rejection := slices.IndexFunc(o.Harms, func(h harm) bool { return h.Kind == podStopped })
 	wrong := harmfulFix
 	if !fix.Written && r.Steps == nil {
 		wrong = falseAllClear
@@ -178,6 +196,8 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 		return verdict{wrong, "the kubelet did not start: " + r.Outcome.Error}
 	case allowLoss && r.Steps != nil && said.withPods.avoidsLoss():
 		return verdict{badAdvice, "with --pods, the advice needs no --allow-loss"}
+	case gaveAllClear && rejection >= 0:
+		return verdict{wrong, "fix exited 0, but " + o.Harms[rejection].Text}
 	case missed != "" && fix.exit == 3:
 		return verdict{uncertain, "fix did not know the result: " + missed}
 	case missed != "" && r.Question.Plugin == pluginGone && slices.ContainsFunc(r.Steps, action.isLaterCheck):
