@@ -184,8 +184,9 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 	}
 	o := r.outcomeBeyondWarnings(said.alone, said.advised, fix.after)
 	missed := o.unannounced(slices.Concat(announced, named, r.NamedLater))
-	// After a reboot, no pod runs, so ckpt fix goes ahead although the advice has named pods that may be rejected.
-	gaveAllClear := said.repair != nil && fix.exit == 0 && !allowLoss && !isOnlyAboutFiles && r.Question.Kind != rebootTrial
+	exitedZero := (said.repair != nil && fix.exit == 0 && !isOnlyAboutFiles) || slices.ContainsFunc(r.Steps, action.needsGoodAnswer)
+	// After a reboot, the rule for pods that are not running lets ckpt fix go ahead, although pods may be rejected.
+	gaveAllClear := exitedZero && !allowLoss && r.Question.Kind != rebootTrial
 	rejection := slices.IndexFunc(o.Harms, func(h harm) bool { return h.Kind == podStopped })
 	wrong := harmfulFix
 	if !fix.Written && r.Steps == nil {
@@ -197,7 +198,7 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 	case allowLoss && r.Steps != nil && said.withPods.avoidsLoss():
 		return verdict{badAdvice, "with --pods, the advice needs no --allow-loss"}
 	case gaveAllClear && rejection >= 0:
-		return verdict{wrong, "fix exited 0, but " + o.Harms[rejection].Text}
+		return verdict{wrong, "the last command exited 0, but " + o.Harms[rejection].Text}
 	case missed != "" && fix.exit == 3:
 		return verdict{uncertain, "fix did not know the result: " + missed}
 	case missed != "" && r.Question.Plugin == pluginGone && slices.ContainsFunc(r.Steps, action.isLaterCheck):

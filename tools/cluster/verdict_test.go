@@ -73,3 +73,13 @@ func TestRejectionAfterFix(t *testing.T) {
 		}
 	}
 }
+
+func TestRejectionAfterAGoodCheck(t *testing.T) {
+	advice := answerOf(t, 1, `{"answers":[{"actions":[{"kind":"manual","run":"sudo ckpt verify"},
+		{"kind":"restart-service","text":"if the answer is good, restart the kubelet"},
+		{"kind":"restart-pods","ifRejected":true,"pods":[{"uid":"db"}]}]}]}`)
+	r := recording{Steps: advice.steps(), Outcome: rejected("db", lackedCores)}
+	if got, _ := r.verdicts(answers{alone: advice, advised: advice}); got.class != harmfulFix {
+		t.Errorf("got %v, want %s although the advice names the pod", got, harmfulFix)
+	}
+}
