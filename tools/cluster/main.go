@@ -73,8 +73,9 @@
 //
 // Harm without a warning is wrong, even if a plain restart does the same harm. Each of the two
 // answers is wrong if it has exit code 0 and a pod then loses something, even if the advice with
-// --pods has named that pod. A rejection is also wrong if "ckpt fix" or the check before the
-// restart has exited 0 for the whole node, except with --allow-loss or after a reboot.
+// --pods has named that pod. A rejection is also wrong if "ckpt fix" has exited 0 for the whole
+// node, or if the steps start the kubelet only "if the answer is good". That last rule does not
+// apply with --allow-loss or after a reboot.
 //
 // In the printed plan for named files, only an "impact" row announces a loss. Without --allow-loss,
 // that row excuses nothing if fix itself started the kubelet.

@@ -49,7 +49,7 @@ func (r *recording) verdicts(said answers) (alone, withPods verdict) {
 }
 
 // judgeExitZero returns the verdict on an answer with exit code 0 after which a pod lost something, and v for any other
-// answer. Advice from asking again with --pods does not count, because a script never gets that far.
+// answer. A warning that appears only with --pods is no excuse, because a script trusts the first exit code.
 func (r *recording) judgeExitZero(a answer, v verdict) verdict {
 	isAboutOtherFile := r.Question.Kind == resealTrial // the answer is from before the edit was resealed
 	if a.exit != 0 || isAboutOtherFile || v.class.wrong() || v.class == unsettled || v.class == otherPlan {
