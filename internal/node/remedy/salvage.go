@@ -2,7 +2,6 @@ package remedy
 
 import (
 	"bytes"
-	"maps"
 	"regexp"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -26,7 +25,7 @@ func (p *planner) salvage(file string) *Step {
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}
 	}
 	if file == startup.DeviceCheckpoint {
-		readable = p.withResourcesOfEntries(readable)
+		readable = p.keepWholeDeviceEntries(readable)
 	}
 	if recordsResizes(file) && p.input.Running.Idle() {
 		return nil // the pods' specs are a safer source than values that no checksum confirms
@@ -59,21 +58,23 @@ func (p *planner) salvage(file string) *Step {
 	return step
 }
 
-// withResourcesOfEntries completes the readable part of a device file, whose registered resources may be damaged or cut off.
-// Each missing resource gets an empty list, as a starting kubelet writes it. Otherwise its plugin would seem to have gone.
-func (p *planner) withResourcesOfEntries(readable []byte) []byte {
+// keepWholeDeviceEntries returns the readable part of a device file without its incomplete entries and its registered devices.
+// Either can harm a pod that would survive the loss of the whole file. The kubelet trusts an incomplete entry, so it rejects the
+// pod or starts its container without the devices. A registered resource has the capacity 0 until its plugin registers again,
+// so the kubelet rejects a pod whose entry is lost.
+func (p *planner) keepWholeDeviceEntries(readable []byte) []byte {
 	state, _ := p.input.ContentOf(startup.DeviceCheckpoint, readable).(*kubelet.DeviceState)
 	if state == nil {
 		return readable
 	}
-	registered := map[string][]string{}
+	kept := &kubelet.DeviceState{RegisteredDevices: map[string][]string{}}
 	for _, e := range state.PodDeviceEntries {
-		if e.ResourceName != "" { // the cut may be within the entry
-			registered[e.ResourceName] = []string{}
+		// A kubelet writes AllocResp last. It is not nil even if the plugin's response was empty.
+		if e.PodUID != "" && e.ContainerName != "" && e.ResourceName != "" && len(e.IDs()) > 0 && e.AllocResp != nil {
+			kept.PodDeviceEntries = append(kept.PodDeviceEntries, e)
 		}
 	}
-	maps.Copy(registered, state.RegisteredDevices)
-	return p.encode(&kubelet.DeviceState{PodDeviceEntries: state.PodDeviceEntries, RegisteredDevices: registered})
+	return p.encode(kept)
 }
 
 // proposeReadablePart returns a step that writes readable in place of the damaged file. The content is adapted to the node if
