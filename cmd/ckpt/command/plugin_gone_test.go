@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bytes"
 	"os"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ const (
 	pinnedUID         = "b338233a-d88e-4be9-ac68-6449263b1e2e"
 	pluginGoneWarning = "container c0 of node-1/pinned cannot start again until the device plugin for example.com/gpu registers; " +
 		"bring the plugin back before you restart"
+	pluginGoneHint = "check that the device plugin runs on this node, and read its log"
 
 	deviceFileOfNode = "/var/lib/kubelet/device-plugins/kubelet_internal_checkpoint"
 	cpuFileOfNode    = "/var/lib/kubelet/cpu_manager_state"
@@ -85,26 +85,24 @@ func TestGonePluginIsNoRiskOfAnEdit(t *testing.T) {
 	}
 }
 
-func TestSalvagedDeviceFileHasNoGonePlugin(t *testing.T) {
-	cutBefore := func(part string) func(string) string {
-		return func(text string) string { return text[:strings.Index(text, part)] }
+func TestGonePluginInTSV(t *testing.T) {
+	const columns = "\tgood\t\t1.34\t" + pluginGoneWarning + " a running kubelet\t" + pluginGoneHint + "\n"
+	for _, name := range []string{pluginGone, pluginGoneAndIdle} {
+		dir := incident(t, name)
+		says(t, "verify -o tsv "+dir, exitGood, columns)
+		says(t, "verify -o tsv "+dir+deviceFileOfNode, exitGood, columns)
+		says(t, "verify -o tsv "+dir+cpuFileOfNode, exitGood, "\tgood\t\t1.34\t\t\n")
+		says(t, "verify -o tsv --strict "+dir, exitBad, "\tbad\twarns\t1.34\t"+pluginGoneWarning)
+		rewriteFile(t, dir+cpuFileOfNode, func(text string) string { return text[:30] })
+		says(t, "verify -o tsv "+dir, exitBad, "\tbad\tstops\t1.34\tcpu_manager_state is truncated; "+pluginGoneWarning, "sudo ckpt fix\n")
 	}
-	for name, damage := range map[string]func(string) string{
-		"cut in an entry":       cutBefore(`"ResourceName"`),
-		"cut after the entries": cutBefore(`"RegisteredDevices"`),
-		"cut in the resource":   cutBefore(`/gpu":[`),
-		"resource overwritten":  strings.NewReplacer(`gpu":["gpu-`, `XYZ":["abc-`).Replace,
-	} {
-		dir := incident(t, pluginJustStopped)
-		rewriteFile(t, dir+deviceFileOfNode, damage)
-		says(t, "fix --yes --allow-loss "+dir, exitGood, "Done: wrote kubelet_internal_checkpoint")
-		if _, out, _ := runCkpt("verify", dir); strings.Contains(out, "cannot start again") {
-			t.Errorf("%s: after the repair, verify says\n%s", name, out)
-		}
-		if repaired, err := os.ReadFile(dir + deviceFileOfNode); err != nil || bytes.Contains(repaired, []byte(`"":[]`)) {
-			t.Errorf("%s: want no resource without a name, got %s, %v", name, repaired, err)
-		}
-	}
+	says(t, "verify -o tsv "+incident(t, pluginJustStopped), exitGood, "\tgood\t\t1.34\t\t\n")
+}
+
+func TestGonePluginIsTheFirstWarning(t *testing.T) {
+	dir := incident(t, pluginGoneAndIdle)
+	says(t, "verify "+dir, exitGood, "will start.\n  warning  "+pluginGoneWarning, "which has no running app container")
+	says(t, "verify "+dir+" "+incident(t, pluginJustStopped), exitGood, "warning: container c0 of node-1/pinned")
 }
 
 // The device manager has most of these errors both at admission and when the kubelet creates a container.

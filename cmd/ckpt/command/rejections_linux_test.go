@@ -171,6 +171,21 @@ func TestManyNodesListOnlyRunningInitContainers(t *testing.T) {
 	says(t, "verify -o tsv idle.tar.gz init.tar.gz", exitGood, "\tgood\t\t1.36\t\t\n", "\tgood\t\t1.36\t"+initWarning)
 }
 
+func TestTSVHasGonePluginAndRunningInitContainer(t *testing.T) {
+	n := newFakeNode(t)
+	lateInInit.writeWithUnit(t, true /* kubeletWorks */)
+	devices := kubelet.Judge([]byte(contentOf(t, dir+fakenode.DeviceFile)), kubelet.Options{}).Content.(*kubelet.DeviceState)
+	for _, resource := range []string{"example.com/nic", "example.com/fpga", "example.com/tpu"} {
+		entry := devices.PodDeviceEntries[0]
+		entry.ResourceName = resource
+		devices.PodDeviceEntries = append(devices.PodDeviceEntries, entry)
+	}
+	n.Encode(fakenode.DeviceFile, devices)
+	setContent(t, dir+fakenode.DeviceFile, string(n.Files[fakenode.DeviceFile]))
+	says(t, "verify -o tsv --root host --pods pods.json", exitGood, "the device plugin for example.com/nic registers",
+		" (+2 more); "+initWarning, pluginGoneHint+"; then before you restart the kubelet, wait until")
+}
+
 // Real kubelets rejected these pods, although no app container was running.
 func TestRecordedRejectionsOfPodsThatDoNotRun(t *testing.T) {
 	says(t, "verify testdata/container-died.tar.gz", exitBad, "/db will be rejected", "fix    on the node: sudo ckpt fix\n")

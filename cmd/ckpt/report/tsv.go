@@ -69,17 +69,37 @@ func (a *NodeAnswer) tsvLines() string {
 func tsvRowOfNode(a *NodeAnswer, main Told) tsvRow {
 	row := tsvRowOf(a.Name, main)
 	row.outcome = a.overallOutcome()
-	switch runningInit := a.runningInitWarning(); {
+	switch warning, hint := a.tsvWarnings(); {
 	case a.isBadOnlyByWarnings():
 		row.effect, row.problem = "warns", strings.Join(a.warningMessages(), "; ")
-	case runningInit != nil && row.outcome == assess.Good:
-		row.problem, row.fix = runningInit.Message, runningInit.Hint
-	case runningInit != nil:
-		row.problem = cmp.Or(row.problem, a.Undecided) + "; " + runningInit.Message
+	case warning != "" && row.outcome == assess.Good:
+		row.problem, row.fix = warning, hint
+	case warning != "":
+		row.problem = cmp.Or(row.problem, a.Undecided) + "; " + warning
 	case row.problem == "":
 		row.problem = a.Undecided
 	}
 	return row.noting(main.unchecked).noting(assess.SkippedReleaseNote(a.Node))
+}
+
+// tsvWarnings returns the warnings that a row has even without --strict, and their advice. They are about device plugins that have
+// gone, and about running init containers. The column is short, so only the first container without its plugin is named.
+func (a *NodeAnswer) tsvWarnings() (warning, hint string) {
+	if a.result == nil {
+		return "", ""
+	}
+	var messages, hints []string
+	if gone := a.result.GonePluginWarnings(); len(gone) > 0 {
+		message := gone[0].Message
+		if len(gone) > 1 {
+			message += fmt.Sprintf(" (+%d more)", len(gone)-1)
+		}
+		messages, hints = append(messages, message), append(hints, gone[0].Hint)
+	}
+	if runningInit := a.runningInitWarning(); runningInit != nil {
+		messages, hints = append(messages, runningInit.Message), append(hints, runningInit.Hint)
+	}
+	return strings.Join(messages, "; "), strings.Join(hints, "; then ")
 }
 
 // noting returns the row with a note after its problem. Either may be empty.

@@ -76,9 +76,7 @@ func findGonePlugins(snap *node.Snapshot, onlyFile string) (all []Mismatch) {
 	pods := sync.OnceValue(snap.Inventory) // the inventory is costly, and rarely needed
 	for _, e := range state.PodDeviceEntries {
 		// An empty list counts as registered, because a starting kubelet writes one while it waits for the plugin.
-		_, isRegistered := state.RegisteredDevices[e.ResourceName]
-		isCutOff := e.ResourceName == "" // in the salvage of a truncated file
-		if isRegistered || isCutOff {
+		if _, isRegistered := state.RegisteredDevices[e.ResourceName]; isRegistered {
 			continue
 		}
 		// The kubelet keeps the entries of a pod that has ended until it next allocates a device.
@@ -148,13 +146,15 @@ func cpuCountPhrase(n uint64) string {
 // reportMismatches adds a finding for each mismatch. The finding is also printed as a warning, unless a problem of the
 // main answer already explains the mismatch.
 func (r *Result) reportMismatches() {
+	// A gone plugin comes first, because the table of many nodes shows only the first warning.
+	r.Warnings = append(r.GonePluginWarnings(), r.Warnings...)
 	for _, m := range r.Mismatches {
 		isExplained := slices.ContainsFunc(r.Main.Problems, func(p Problem) bool {
 			lacksEntry := p.Code == finding.EntryMissing.Code && p.File == m.File
 			ignoresPodLevel := p.Code == finding.PodLevelIgnored.Code
 			return (lacksEntry || ignoresPodLevel) && problem.HasPod(p.Pods, m.Pod)
 		})
-		printAsWarning := !isExplained
+		printAsWarning := !isExplained && m.Kind != holdings.PluginGone
 		r.addFinding(m.Finding, printAsWarning)
 	}
 }

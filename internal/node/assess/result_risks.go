@@ -68,15 +68,23 @@ func (r *Result) Risks() (all []Risk) {
 // RestartWarnings returns the warnings that matter before any restart of the kubelet. They are about device plugins that have gone,
 // and about pods without a running app container.
 func (r *Result) RestartWarnings() (texts []string) {
-	for _, m := range r.Mismatches {
-		if m.Kind == holdings.PluginGone {
-			texts = append(texts, m.Finding.Message)
-		}
+	for _, warning := range r.GonePluginWarnings() {
+		texts = append(texts, warning.Message)
 	}
 	for _, p := range (routineRiskCheck{baseCheck{r.mainChecker()}}).find() {
 		texts = append(texts, p.Finding.Message)
 	}
 	return texts
+}
+
+// GonePluginWarnings returns a warning for each container and resource whose device plugin has gone.
+func (r *Result) GonePluginWarnings() (all []kubelet.Finding) {
+	for _, m := range r.Mismatches {
+		if m.Kind == holdings.PluginGone {
+			all = append(all, m.Finding)
+		}
+	}
+	return all
 }
 
 // RunningInitWarning returns the warning about pods that any restart may reject while an init container runs, or nil. Its hint
