@@ -259,7 +259,13 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 	assigned := k.readDeviceEntries(st, pods)
 	k.devices = maps.Clone(assigned) // a resource may have assigned devices, but no registered ones
 	k.healthy, k.freeAtStart.devices = devicesByResource{}, devicesByResource{}
-	for resource, ids := range st.RegisteredDevices {
+	// A salvaged file lists no registered devices. The plugins will again offer those that the running kubelet has reported.
+	offered := map[string][]string{}
+	for name := range assigned {
+		offered[string(name)] = sorted.Keys(k.reported[string(name)])
+	}
+	maps.Copy(offered, st.RegisteredDevices)
+	for resource, ids := range offered {
 		name := kubelet.ResourceName(resource)
 		registered := map[string]mask{}
 		for _, id := range ids {
