@@ -100,15 +100,17 @@ func TestSalvageOfCorruptDeviceFile(t *testing.T) {
 
 // In these recordings, the running kubelet has reported its devices.
 func TestSalvageKeepsReportedDevicesInTheSimulation(t *testing.T) {
-	truncate := func(trial, before string) (dir string) {
+	withoutLastEntry := func(trial string) (dir string) {
 		dir = unpackNode(t, "../../../testdata/trials/"+trial+"/node.tar.gz")
-		rewriteFile(t, dir+deviceFileOfNode, func(text string) string { return text[:strings.LastIndex(text, before)] })
+		rewriteFile(t, dir+deviceFileOfNode, func(text string) string {
+			return text[:strings.LastIndex(text, `,{"PodUID"`)] + text[strings.Index(text, `],"RegisteredDevices"`):]
+		})
 		return dir
 	}
 	// Without a repair of its memory file, the real kubelet rejected a pod.
-	says(t, "fix --yes --allow-loss "+truncate("7599-018-1", `,"Checksum"`), exitGood,
+	says(t, "fix --yes --allow-loss "+withoutLastEntry("7599-018-1"), exitGood,
 		"Done: wrote memory_manager_state and kubelet_internal_checkpoint")
 	// The pod that loses its entry can get a free device.
-	says(t, "fix --yes --allow-loss "+truncate("1229-037-1", `"AllocResp"`), exitGood,
+	says(t, "fix --yes --allow-loss "+withoutLastEntry("1229-037-1"), exitGood,
 		"may reject node-2/no-image-1b-p2t6t, which has no running app container")
 }
