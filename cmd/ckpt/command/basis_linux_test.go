@@ -112,9 +112,3 @@ func openKubeletSocket(t *testing.T, dir string) *net.UnixListener {
 	setModTime(t, socket, time.Now().Add(time.Minute))
 	return listener
 }
-
-func setModTime(t *testing.T, path string, at time.Time) {
-	if err := os.Chtimes(path, at, at); err != nil {
-		t.Fatal(err)
-	}
-}

@@ -144,7 +144,11 @@ func TestTruncatedDeviceFileThatNamesARunningPod(t *testing.T) {
 // withEditedDevices unpacks the node of a recorded trial, and gives it a valid device file with other content.
 func withEditedDevices(t *testing.T, trial string, edit func(*kubelet.DeviceState)) (dir string) {
 	dir = unpackNode(t, trial+"node.tar.gz")
-	file := dir + "/var/lib/kubelet/" + fakenode.DeviceFile
+	editDevices(t, dir+deviceFileOfNode, edit)
+	return dir
+}
+
+func editDevices(t *testing.T, file string, edit func(*kubelet.DeviceState)) {
 	state, _, err := kubelet.ReadDevices([]byte(contentOf(t, file)))
 	if err != nil {
 		t.Fatal(err)
@@ -155,7 +159,6 @@ func withEditedDevices(t *testing.T, trial string, edit func(*kubelet.DeviceStat
 		t.Fatal(err)
 	}
 	setContent(t, file, string(blob))
-	return dir
 }
 
 // advisedSteps returns the command or the words of each step that verify advises. It leaves out the runs of ckpt verify.

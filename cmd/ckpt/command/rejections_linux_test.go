@@ -172,16 +172,14 @@ func TestManyNodesListOnlyRunningInitContainers(t *testing.T) {
 }
 
 func TestTSVHasGonePluginAndRunningInitContainer(t *testing.T) {
-	n := newFakeNode(t)
 	lateInInit.writeWithUnit(t, true /* kubeletWorks */)
-	devices := kubelet.Judge([]byte(contentOf(t, dir+fakenode.DeviceFile)), kubelet.Options{}).Content.(*kubelet.DeviceState)
-	for _, resource := range []string{"example.com/nic", "example.com/fpga", "example.com/tpu"} {
-		entry := devices.PodDeviceEntries[0]
-		entry.ResourceName = resource
-		devices.PodDeviceEntries = append(devices.PodDeviceEntries, entry)
-	}
-	n.Encode(fakenode.DeviceFile, devices)
-	setContent(t, dir+fakenode.DeviceFile, string(n.Files[fakenode.DeviceFile]))
+	editDevices(t, dir+fakenode.DeviceFile, func(devices *kubelet.DeviceState) {
+		for _, resource := range []string{"example.com/nic", "example.com/fpga", "example.com/tpu"} {
+			entry := devices.PodDeviceEntries[0]
+			entry.ResourceName = resource
+			devices.PodDeviceEntries = append(devices.PodDeviceEntries, entry)
+		}
+	})
 	says(t, "verify -o tsv --root host --pods pods.json", exitGood, "the device plugin for example.com/nic registers",
 		" (+2 more); "+initWarning, pluginGoneHint+"; then before you restart the kubelet, wait until")
 }

@@ -37,11 +37,9 @@ func newTwoDeviceNode(t *testing.T) twoDeviceNode {
 func (n twoDeviceNode) repair(t *testing.T, damaged string) string {
 	t.Helper()
 	setContent(t, n.dir+deviceFileOfNode, damaged)
-	if err := os.Chtimes(n.dir+deviceFileOfNode, fakenode.LongAgo, fakenode.LongAgo); err != nil { // ckpt waits after a recent write
-		t.Fatal(err)
-	}
+	setModTime(t, n.dir+deviceFileOfNode, fakenode.LongAgo) // ckpt waits after a recent write
 	says(t, "fix --yes --allow-loss "+n.dir, exitGood, "Done: wrote kubelet_internal_checkpoint")
-	if err := os.Remove(n.dir + "/var/lib/kubelet/ckpt-fix.log"); err != nil { // the next repair is again the node's first
+	if err := os.Remove(n.dir + "/var/lib/kubelet/ckpt-fix.log"); err != nil { // so that no accepted loss carries over
 		t.Fatal(err)
 	}
 	return contentOf(t, n.dir+deviceFileOfNode)
