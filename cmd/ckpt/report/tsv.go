@@ -82,8 +82,8 @@ func tsvRowOfNode(a *NodeAnswer, main Told) tsvRow {
 	return row.noting(main.unchecked).noting(assess.SkippedReleaseNote(a.Node))
 }
 
-// tsvWarnings returns the warnings that a row has even without --strict, and their advice. They are about device plugins that have
-// gone, and about running init containers. The column is short, so only the first container without its plugin is named.
+// tsvWarnings returns the warnings that a row has even without --strict, and their advice. If several containers have lost their
+// device plugin, only the first is named, because the problem column is short.
 func (a *NodeAnswer) tsvWarnings() (warning, hint string) {
 	if a.result == nil {
 		return "", ""

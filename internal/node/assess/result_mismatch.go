@@ -146,7 +146,7 @@ func cpuCountPhrase(n uint64) string {
 // reportMismatches adds a finding for each mismatch. The finding is also printed as a warning, unless a problem of the
 // main answer already explains the mismatch.
 func (r *Result) reportMismatches() {
-	// A gone plugin is always printed. It comes first, because the table of many nodes shows only the first warning.
+	// The warnings about gone plugins go first, because the table of many nodes shows only a node's first warning.
 	r.Warnings = append(r.GonePluginWarnings(), r.Warnings...)
 	for _, m := range r.Mismatches {
 		isExplained := slices.ContainsFunc(r.Main.Problems, func(p Problem) bool {
@@ -154,7 +154,7 @@ func (r *Result) reportMismatches() {
 			ignoresPodLevel := p.Code == finding.PodLevelIgnored.Code
 			return (lacksEntry || ignoresPodLevel) && problem.HasPod(p.Pods, m.Pod)
 		})
-		printAsWarning := !isExplained && m.Kind != holdings.PluginGone
+		printAsWarning := !isExplained && m.Kind != holdings.PluginGone // already added above
 		r.addFinding(m.Finding, printAsWarning)
 	}
 }

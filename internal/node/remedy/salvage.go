@@ -58,10 +58,11 @@ func (p *planner) salvage(file string) *Step {
 	return step
 }
 
-// keepWholeDeviceEntries returns the readable part of a device file without its incomplete entries and its registered devices.
-// Either can harm a pod that would survive the loss of the whole file. The kubelet trusts an incomplete entry, so it rejects the
-// pod or starts its container without the devices. A registered resource has the capacity 0 until its plugin registers again,
-// so the kubelet rejects a pod whose entry is lost.
+// keepWholeDeviceEntries returns a device file that has only the complete entries of readable. With an incomplete entry, the
+// kubelet would reject the pod, or start its container without the devices.
+//
+// The file lists no registered devices. A listed resource has the capacity 0 until its plugin registers again, so the kubelet
+// would reject a running pod whose entry is lost.
 func (p *planner) keepWholeDeviceEntries(readable []byte) []byte {
 	state, _ := p.input.ContentOf(startup.DeviceCheckpoint, readable).(*kubelet.DeviceState)
 	if state == nil {
@@ -69,7 +70,7 @@ func (p *planner) keepWholeDeviceEntries(readable []byte) []byte {
 	}
 	kept := &kubelet.DeviceState{RegisteredDevices: map[string][]string{}}
 	for _, e := range state.PodDeviceEntries {
-		// A kubelet writes AllocResp last. It is not nil even if the plugin's response was empty.
+		// A plugin's response may be empty, but a kubelet never writes it as null.
 		if e.PodUID != "" && e.ContainerName != "" && e.ResourceName != "" && len(e.IDs()) > 0 && e.AllocResp != nil {
 			kept.PodDeviceEntries = append(kept.PodDeviceEntries, e)
 		}
