@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"maps"
 	"os"
 	"slices"
@@ -67,6 +68,38 @@ func TestReturningPodsHoldUpNoRepair(t *testing.T) {
 				t.Errorf("%s: fix %s exits with %d, want a repair, the pod, and when to check again:\n%s", way, consent, code, said)
 			}
 		}
+	}
+}
+
+func TestDeviceFileWithoutWholeEntryIsNotSalvagedAfterABoot(t *testing.T) {
+	bootedNode := func() *podNode { return newBootedPodNode(t, podNeeds{extended: oneGPU}) }
+	intact := string(bootedNode().Files[fakenode.DeviceFile])
+	before := func(member string) string { return intact[:strings.Index(intact, member)] }
+	for _, damaged := range effort.Few(2, []string{
+		before(`"ContainerName"`),
+		before(`"AllocResp"`),
+		before(`"PodUID"`),
+		`{"Data":{"PodDeviceEntries":[],"RegisteredDevices":{"` + gpuResource + `":["gpu-0"]}},"Checksum":12345}`,
+	}) {
+		n := bootedNode()
+		n.Files[fakenode.DeviceFile], n.Files[fakenode.CPUFile] = []byte(damaged), []byte{}
+		root := n.write(false)[1]
+		says(t, "fix --yes --allow-loss --root "+root, exitGood, "Done: wrote cpu_manager_state.")
+		if got := contentOf(t, root+deviceFileOfNode); got != damaged {
+			t.Errorf("fix has replaced %s with %s", damaged, got)
+		}
+		wantVerify(t, root, exitBad, "may start prod/db without its devices")
+	}
+}
+
+func TestWholeDeviceEntryIsSalvagedAfterABoot(t *testing.T) {
+	n := newBootedPodNode(t, podNeeds{extended: oneGPU})
+	n.Files[fakenode.DeviceFile], _, _ = bytes.Cut(n.Files[fakenode.DeviceFile], []byte(`"RegisteredDevices"`))
+	root := n.write(false)[1]
+	says(t, "fix --yes --allow-loss --root "+root, exitGood, "Done: wrote kubelet_internal_checkpoint")
+	state, _, err := kubelet.ReadDevices([]byte(contentOf(t, root+deviceFileOfNode)))
+	if err != nil || len(state.PodDeviceEntries) != 1 {
+		t.Errorf("the salvaged file has %+v (%v), want the entry of prod/db", state, err)
 	}
 }
 

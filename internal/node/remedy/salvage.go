@@ -25,7 +25,11 @@ func (p *planner) salvage(file string) *Step {
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}
 	}
 	if file == startup.DeviceCheckpoint {
-		readable = p.keepWholeDeviceEntries(readable)
+		kept := p.wholeDeviceEntries(readable)
+		if len(kept.PodDeviceEntries) == 0 && p.input.Running.Idle() {
+			return nil // a valid file without entries helps no pod, and would hide that returning pods may get no devices
+		}
+		readable = p.encode(kept)
 	}
 	if recordsResizes(file) && p.input.Running.Idle() {
 		return nil // the pods' specs are a safer source than values that no checksum confirms
@@ -58,24 +62,24 @@ func (p *planner) salvage(file string) *Step {
 	return step
 }
 
-// keepWholeDeviceEntries returns a device file that has only the complete entries of readable. With an incomplete entry, the
+// wholeDeviceEntries returns a device state that has only the complete entries of readable. With an incomplete entry, the
 // kubelet would reject the pod, or start its container without the devices.
 //
-// The file lists no registered devices. A listed resource has the capacity 0 until its plugin registers again, so the kubelet
+// The state lists no registered devices. A listed resource has the capacity 0 until its plugin registers again, so the kubelet
 // would reject a running pod whose entry is lost.
-func (p *planner) keepWholeDeviceEntries(readable []byte) []byte {
+func (p *planner) wholeDeviceEntries(readable []byte) *kubelet.DeviceState {
+	kept := &kubelet.DeviceState{RegisteredDevices: map[string][]string{}}
 	state, _ := p.input.ContentOf(startup.DeviceCheckpoint, readable).(*kubelet.DeviceState)
 	if state == nil {
-		return readable
+		return kept
 	}
-	kept := &kubelet.DeviceState{RegisteredDevices: map[string][]string{}}
 	for _, e := range state.PodDeviceEntries {
 		// A plugin's response may be empty, but a kubelet never writes it as null.
 		if e.PodUID != "" && e.ContainerName != "" && e.ResourceName != "" && len(e.IDs()) > 0 && e.AllocResp != nil {
 			kept.PodDeviceEntries = append(kept.PodDeviceEntries, e)
 		}
 	}
-	return p.encode(kept)
+	return kept
 }
 
 // proposeReadablePart returns a step that writes readable in place of the damaged file. The content is adapted to the node if
