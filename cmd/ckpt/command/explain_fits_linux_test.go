@@ -161,3 +161,43 @@ func TestFitsSaysWhyWholeCPUsAreShared(t *testing.T) {
 		}
 	}
 }
+
+func TestFitsNotesThatHugePagesMayBeTooNew(t *testing.T) {
+	const (
+		note      = "such hugepages count only once the kubelet restarts"
+		small     = "cpu=1,memory=1Gi"
+		hugepages = `"resources":{"limits":{"cpu":"1","memory":"1Gi","hugepages-2Mi":"2Mi"}}`
+	)
+	n := newFakeNode(t)
+	n.StartContainers()
+	running, stopped := socketDir(t), t.TempDir()
+	n.Write(running)
+	n.Write(stopped)
+	listenAsKubelet(t, running+"/var/lib/kubelet")
+	manifest := func(spec string) string {
+		file := t.TempDir() + "/pod.json"
+		setContent(t, file, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"new"},"spec":{`+spec+`}}`)
+		return file
+	}
+	for _, c := range []struct {
+		title, root, pod string
+		wantCode         int
+		wantNote         bool
+	}{
+		{"small pages", running, small + ",hugepages-2Mi=1Gi", exitGood, true},
+		{"large pages", running, small + ",hugepages-1Gi=1Gi", exitGood, true},
+		{"an init container", running, manifest(`"initContainers":[{"name":"a",` + hugepages + `}],"containers":[{"name":"b"}]`), exitGood, true},
+		{"pod-level resources", running, manifest(hugepages + `,"containers":[{"name":"a"}]`), exitGood, true},
+		{"only memory", running, small, exitGood, false},
+		{"zero hugepages", running, small + ",hugepages-2Mi=0", exitGood, false},
+		{"a rejected pod", running, small + ",hugepages-2Mi=100Gi", exitBad, false},
+		{"a stopped kubelet", stopped, small + ",hugepages-2Mi=1Gi", exitGood, false},
+	} {
+		for _, format := range []string{"text", "json"} {
+			code, out, errs := runCkpt("explain", "--root", c.root, "--fits", c.pod, "-o", format)
+			if code != c.wantCode || strings.Contains(out, note) != c.wantNote {
+				t.Errorf("%s, as %s: exit code %d, want %d; want the note: %t\n%s", c.title, format, code, c.wantCode, c.wantNote, out+errs)
+			}
+		}
+	}
+}

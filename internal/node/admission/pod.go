@@ -195,6 +195,16 @@ func (p *Pod) totalRequests() amounts {
 	return total
 }
 
+// NeedsHugePages reports whether the pod requests more than zero hugepages of any size.
+func (p *Pod) NeedsHugePages() bool {
+	for name, amount := range p.totalRequests() {
+		if inventory.IsHugePages(name) && amount > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // NeedsDevices reports whether the pod requests a resource that may be a device.
 func (p *Pod) NeedsDevices() bool {
 	return slices.ContainsFunc(p.totalRequests().sortedNames(), inventory.MayBeDevice)

@@ -29,9 +29,15 @@ func (r *Result) Fits(spec *inventory.Spec, podArgument string) Fit {
 	if HasCPUDriver(r.Snapshot) {
 		result.Unchecked = append(result.Unchecked, "the CPUs that DRA driver "+dradriver.CPUDriver+" assigns through claims")
 	}
+	created := asCreated(spec, releases[len(releases)-1])
+	// The kubelet also counts memory only when it starts, but a note on that would appear for every pod.
+	if result.Verdict == admission.Admitted && r.Snapshot.Kubelet.Running && admission.NewPod(created).NeedsHugePages() {
+		result.Unchecked = append(result.Unchecked,
+			"whether hugepages were added after the kubelet started; such hugepages count only once the kubelet restarts")
+	}
 	result.HasOneContainer = len(spec.Containers) == 1
 	if len(result.Containers) > 0 && r.mainChecker().settings().StaticCPU() {
-		result.WhyShared = whyNewPodIsShared(asCreated(spec, releases[len(releases)-1]))
+		result.WhyShared = whyNewPodIsShared(created)
 	}
 	return result
 }
