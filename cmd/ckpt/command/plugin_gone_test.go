@@ -2,9 +2,15 @@ package command
 
 import (
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // In the recordings of this file, a real kubelet has lost the device plugin of the pod "pinned".
@@ -44,6 +50,27 @@ func TestGonePluginIsAWarning(t *testing.T) {
 		says(t, "verify --strict "+dir+cpuFileOfNode, exitGood)
 	}
 	says(t, "verify --strict "+incident(t, pluginJustStopped), exitGood)
+}
+
+// The text hides repeated warnings, but counts them when it shortens a long list. The library returns them all.
+func TestGonePluginIsReportedOnce(t *testing.T) {
+	const containersWithDevices = 4
+	dir := unpackNode(t, "../../../testdata/trials/1229-037-1/node.tar.gz")
+	editDevices(t, dir+deviceFileOfNode, func(state *kubelet.DeviceState) { clear(state.RegisteredDevices) })
+	setModTime(t, dir+deviceFileOfNode, fakenode.LongAgo)
+
+	result, err := preflight.Verify(t.Context(), dir, preflight.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ofPlugin := slices.DeleteFunc(result.Warnings, func(w preflight.Warning) bool { return w.Code != finding.PluginGone.Code })
+	if len(ofPlugin) != containersWithDevices {
+		t.Errorf("want one warning for each of %d containers, got %q", containersWithDevices, ofPlugin)
+	}
+	_, out, _ := runCkpt("verify", dir)
+	if strings.Count(out, "cannot start again") != containersWithDevices || strings.Contains(out, "more with the code") {
+		t.Errorf("want one warning for each of %d containers, and no count of further ones:\n%s", containersWithDevices, out)
+	}
 }
 
 func TestGonePluginOfEndedPodIsNoWarning(t *testing.T) {
