@@ -103,6 +103,18 @@ func TestWholeDeviceEntryIsSalvagedAfterABoot(t *testing.T) {
 	}
 }
 
+func TestChecksumOfDeviceFileWithoutEntriesIsCompletedAfterABoot(t *testing.T) {
+	n := newBootedPodNode(t, podNeeds{extended: oneGPU})
+	n.forgetDB(fakenode.DeviceFile)
+	intact := n.Files[fakenode.DeviceFile]
+	n.Files[fakenode.DeviceFile] = intact[:len(intact)-3]
+	root := n.write(false)[1]
+	says(t, "fix --yes --allow-loss --root "+root, exitGood, "Done: wrote kubelet_internal_checkpoint")
+	if got := contentOf(t, root+deviceFileOfNode); got != string(intact) {
+		t.Errorf("fix has written %s, want %s", got, intact)
+	}
+}
+
 func TestRestoredDeviceFileProtectsReturningPods(t *testing.T) {
 	n := newBootedPodNode(t, podNeeds{extended: oneGPU})
 	intact := string(n.Files[fakenode.DeviceFile])
