@@ -164,7 +164,7 @@ func TestFitsSaysWhyWholeCPUsAreShared(t *testing.T) {
 
 func TestFitsNotesThatHugePagesMayBeTooNew(t *testing.T) {
 	const (
-		note      = "such hugepages count only once the kubelet restarts"
+		note      = "the kubelet counts such hugepages only after it restarts"
 		small     = "cpu=1,memory=1Gi"
 		hugepages = `"resources":{"limits":{"cpu":"1","memory":"1Gi","hugepages-2Mi":"2Mi"}}`
 	)

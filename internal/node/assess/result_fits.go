@@ -30,10 +30,10 @@ func (r *Result) Fits(spec *inventory.Spec, podArgument string) Fit {
 		result.Unchecked = append(result.Unchecked, "the CPUs that DRA driver "+dradriver.CPUDriver+" assigns through claims")
 	}
 	created := asCreated(spec, releases[len(releases)-1])
-	// The kubelet also counts memory only when it starts, but a note on that would appear for every pod.
+	// The kubelet counts hugepages only when it starts. The same is true of memory, but every pod would get a note on that.
 	if result.Verdict == admission.Admitted && r.Snapshot.Kubelet.Running && admission.NewPod(created).NeedsHugePages() {
 		result.Unchecked = append(result.Unchecked,
-			"whether hugepages were added after the kubelet started; such hugepages count only once the kubelet restarts")
+			"whether hugepages were added after the kubelet started; the kubelet counts such hugepages only after it restarts")
 	}
 	result.HasOneContainer = len(spec.Containers) == 1
 	if len(result.Containers) > 0 && r.mainChecker().settings().StaticCPU() {
