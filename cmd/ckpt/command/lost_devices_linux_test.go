@@ -148,19 +148,6 @@ func withEditedDevices(t *testing.T, trial string, edit func(*kubelet.DeviceStat
 	return dir
 }
 
-func editDevices(t *testing.T, file string, edit func(*kubelet.DeviceState)) {
-	state, _, err := kubelet.ReadDevices([]byte(contentOf(t, file)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	edit(state)
-	blob, err := kubelet.Encode(state, "1.37", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	setContent(t, file, string(blob))
-}
-
 // advisedSteps returns the command or the words of each step that verify advises. It leaves out the runs of ckpt verify.
 func advisedSteps(t *testing.T, flags ...string) (steps []string) {
 	_, out, _ := runCkpt(append([]string{"verify", "-o", "jsonl"}, flags...)...)

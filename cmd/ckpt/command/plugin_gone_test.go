@@ -40,6 +40,19 @@ func rewriteFile(t *testing.T, path string, change func(string) string) {
 	}
 }
 
+func editDevices(t *testing.T, file string, edit func(*kubelet.DeviceState)) {
+	state, _, err := kubelet.ReadDevices([]byte(contentOf(t, file)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	edit(state)
+	blob, err := kubelet.Encode(state, "1.37", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	setContent(t, file, string(blob))
+}
+
 func TestGonePluginIsAWarning(t *testing.T) {
 	for _, name := range []string{pluginGone, pluginGoneAndIdle} {
 		dir := incident(t, name)
