@@ -143,9 +143,16 @@ func TestFitsNamesTheContainerInTheWay(t *testing.T) {
 	}
 }
 
+// manifestWithSpec writes the manifest of a pod whose spec has these JSON members, and returns its path.
+func manifestWithSpec(t *testing.T, members string) string {
+	file := t.TempDir() + "/pod.json"
+	setContent(t, file, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"new"},"spec":{`+members+`}}`)
+	return file
+}
+
 func TestFitsSaysWhyWholeCPUsAreShared(t *testing.T) {
 	const whole, reason = `{"name":"app","resources":{"limits":{"cpu":"2","memory":"1Gi"}}}`, "not Guaranteed, because "
-	root, manifest := runningNode(t, func(*fakenode.Node) {}), t.TempDir()+"/pod.json"
+	root := runningNode(t, func(*fakenode.Node) {})
 	for _, c := range []struct{ spec, flags, want string }{
 		{`"initContainers":[{"name":"setup"}],"containers":[` + whole + `]`, "", "container setup has no cpu limit"},
 		{`"containers":[{"name":"app","resources":{"requests":{"cpu":"1"},"limits":{"cpu":"2","memory":"1Gi"}}}]`, "",
@@ -154,7 +161,7 @@ func TestFitsSaysWhyWholeCPUsAreShared(t *testing.T) {
 		{`"containers":[{"name":"app","resources":{"requests":{"cpu":"100m"}}}]`, "", ""},
 		{`"initContainers":[{"name":"setup"}],"containers":[` + whole + `]`, " --set cpuManagerPolicy=none", ""},
 	} {
-		setContent(t, manifest, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"new"},"spec":{`+c.spec+`}}`)
+		manifest := manifestWithSpec(t, c.spec)
 		code, out, errs := runCkpt(strings.Fields("explain --root " + root + " --fits " + manifest + c.flags)...)
 		if code != exitGood || strings.Contains(out, reason+c.want) != (c.want != "") {
 			t.Errorf("%s%s: exit code %d, want 0 and the reason %q:\n%s", c.spec, c.flags, code, c.want, out+errs)
@@ -174,11 +181,6 @@ func TestFitsNotesThatHugePagesMayBeTooNew(t *testing.T) {
 	n.Write(running)
 	n.Write(stopped)
 	listenAsKubelet(t, running+"/var/lib/kubelet")
-	manifest := func(spec string) string {
-		file := t.TempDir() + "/pod.json"
-		setContent(t, file, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"new"},"spec":{`+spec+`}}`)
-		return file
-	}
 	for _, c := range []struct {
 		title, root, pod string
 		wantCode         int
@@ -186,8 +188,9 @@ func TestFitsNotesThatHugePagesMayBeTooNew(t *testing.T) {
 	}{
 		{"small pages", running, small + ",hugepages-2Mi=1Gi", exitGood, true},
 		{"large pages", running, small + ",hugepages-1Gi=1Gi", exitGood, true},
-		{"an init container", running, manifest(`"initContainers":[{"name":"a",` + hugepages + `}],"containers":[{"name":"b"}]`), exitGood, true},
-		{"pod-level resources", running, manifest(hugepages + `,"containers":[{"name":"a"}]`), exitGood, true},
+		{"an init container", running,
+			manifestWithSpec(t, `"initContainers":[{"name":"a",`+hugepages+`}],"containers":[{"name":"b"}]`), exitGood, true},
+		{"pod-level resources", running, manifestWithSpec(t, hugepages+`,"containers":[{"name":"a"}]`), exitGood, true},
 		{"only memory", running, small, exitGood, false},
 		{"zero hugepages", running, small + ",hugepages-2Mi=0", exitGood, false},
 		{"a rejected pod", running, small + ",hugepages-2Mi=100Gi", exitBad, false},

@@ -141,13 +141,6 @@ func TestTruncatedDeviceFileThatNamesARunningPod(t *testing.T) {
 	}
 }
 
-// withEditedDevices unpacks the node of a recorded trial, and gives it a valid device file with other content.
-func withEditedDevices(t *testing.T, trial string, edit func(*kubelet.DeviceState)) (dir string) {
-	dir = unpackNode(t, trial+"node.tar.gz")
-	editDevices(t, dir+deviceFileOfNode, edit)
-	return dir
-}
-
 // advisedSteps returns the command or the words of each step that verify advises. It leaves out the runs of ckpt verify.
 func advisedSteps(t *testing.T, flags ...string) (steps []string) {
 	_, out, _ := runCkpt(append([]string{"verify", "-o", "jsonl"}, flags...)...)

@@ -40,6 +40,13 @@ func rewriteFile(t *testing.T, path string, change func(string) string) {
 	}
 }
 
+// withEditedDevices unpacks the node of a recorded trial, and gives it a valid device file with other content.
+func withEditedDevices(t *testing.T, trial string, edit func(*kubelet.DeviceState)) (dir string) {
+	dir = unpackNode(t, trial+"node.tar.gz")
+	editDevices(t, dir+deviceFileOfNode, edit)
+	return dir
+}
+
 func editDevices(t *testing.T, file string, edit func(*kubelet.DeviceState)) {
 	state, _, err := kubelet.ReadDevices([]byte(contentOf(t, file)))
 	if err != nil {
@@ -68,8 +75,7 @@ func TestGonePluginIsAWarning(t *testing.T) {
 // The text hides repeated warnings, but counts them when it shortens a long list. The library returns them all.
 func TestGonePluginIsReportedOnce(t *testing.T) {
 	const containersWithDevices = 4
-	dir := unpackNode(t, "../../../testdata/trials/1229-037-1/node.tar.gz")
-	editDevices(t, dir+deviceFileOfNode, func(state *kubelet.DeviceState) { clear(state.RegisteredDevices) })
+	dir := withEditedDevices(t, "../../../testdata/trials/1229-037-1/", func(state *kubelet.DeviceState) { clear(state.RegisteredDevices) })
 	setModTime(t, dir+deviceFileOfNode, fakenode.LongAgo)
 
 	result, err := preflight.Verify(t.Context(), dir, preflight.Options{})
