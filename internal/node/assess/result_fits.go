@@ -30,7 +30,7 @@ func (r *Result) Fits(spec *inventory.Spec, podArgument string) Fit {
 		result.Unchecked = append(result.Unchecked, "the CPUs that DRA driver "+dradriver.CPUDriver+" assigns through claims")
 	}
 	created := asCreated(spec, releases[len(releases)-1])
-	// The kubelet counts hugepages only when it starts. The same is true of memory, but every pod would get a note on that.
+	// The kubelet counts memory and hugepages only when it starts. Memory gets no note, because every pod requests it.
 	if result.Verdict == admission.Admitted && r.Snapshot.Kubelet.Running && admission.NewPod(created).NeedsHugePages() {
 		result.Unchecked = append(result.Unchecked,
 			"whether hugepages were added after the kubelet started; the kubelet counts such hugepages only after it restarts")
