@@ -15,6 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/charset"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 // Limits for a list of pods, in bytes.
@@ -271,7 +272,7 @@ func (p *podParser) addPod(text []byte) error {
 		}
 	}
 	var pod struct{ Metadata inventory.Metadata }
-	if err := json.Unmarshal(text, &pod); err != nil {
+	if err := oldjson.Unmarshal(text, &pod); err != nil {
 		return err
 	}
 	return p.addName(pod.Metadata.KubeletUID(), node.Pod{Namespace: pod.Metadata.Namespace, Name: pod.Metadata.Name})

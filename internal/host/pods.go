@@ -1,7 +1,6 @@
 package host
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,6 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/charset"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 // readPodsAndContainers fills Snapshot.Pods with the pod names in /var/log/pods. It then reads the files
@@ -103,7 +103,7 @@ func ParseContainers(blob []byte, pods map[string]node.Pod) (map[string]kubelet.
 			Labels map[string]string `json:"labels"`
 		} `json:"containers"`
 	}
-	if err := json.Unmarshal(charset.Decode(blob), &list); err != nil {
+	if err := oldjson.Unmarshal(charset.Decode(blob), &list); err != nil {
 		return nil, fmt.Errorf("not the output of crictl ps -o json: %w", err)
 	}
 	if list.Containers == nil {

@@ -13,6 +13,7 @@ package manifest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -26,6 +27,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 const (
@@ -101,6 +103,8 @@ func Decode(text []byte) (Manifest, error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields() // a fact that is ignored could change the answer
 	if err := decoder.Decode(&stored); err != nil {
+		// Go 1.27 quotes the keys of maps in a type error. The old decoder does not, but it overlooks unknown fields.
+		err = cmp.Or(oldjson.Unmarshal(text, new(storedManifest)), err)
 		return Manifest{}, fmt.Errorf("is damaged, or needs a newer ckpt: %w", err)
 	}
 	return loadManifest(stored), nil

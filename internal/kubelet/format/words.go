@@ -74,12 +74,12 @@ func kubeletErrorText(err error, names checksum.Names) string {
 func newTypeErrorText(err newTypeError, names checksum.Names) string {
 	renamed := *err.UnmarshalTypeError
 	renamed.Struct = kubeletTypeName(err.Struct, names)
-	// Without its cause, the message ends with the name of the expected type, which can then be replaced.
+	// The message ends with the name of the expected type, and then with its cause, if it has one.
 	cause := ""
-	if err.Err != nil {
-		cause, renamed.Err = ": "+err.Err.Error(), nil
+	if inner := errors.Unwrap(err); inner != nil { // in a module for Go 1.26, vet refuses the field Err
+		cause = ": " + inner.Error()
 	}
-	return strings.TrimSuffix(renamed.Error(), err.Type.String()) + names.TypeString(err.Type) + cause
+	return strings.TrimSuffix(renamed.Error(), err.Type.String()+cause) + names.TypeString(err.Type) + cause
 }
 
 // oldTypeErrorText returns the message that encoding/json had for a type error before Go 1.27, with the kubelet's type

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
 )
 
@@ -258,7 +259,7 @@ func (p foundPod) decode() (*podObject, error) {
 		return nil, fmt.Errorf("not a manifest: %w", err)
 	}
 	object := new(podObject)
-	err = json.Unmarshal(text, object)
+	err = oldjson.Unmarshal(text, object)
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return nil, fmt.Errorf("%s cannot be a %s: put it in quotes", typeErr.Field, typeErr.Value)
 	}
