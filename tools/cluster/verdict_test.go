@@ -15,7 +15,7 @@ func TestRecordedWrongAnswers(t *testing.T) {
 	}
 	for name, want := range map[string]struct{ alone, withPods class }{
 		"270141-121-1": {falseAllClear, lossy},   // pods are rejected after exit code 0, in an answer that mentions --pods
-		"270141-037-2": {harmfulFix, harmfulFix}, // the advice does not warn of a rejection that a plain restart also causes
+		"210102-017-2": {harmfulFix, harmfulFix}, // the advice does not warn that a new pod gets a device that is in use
 	} {
 		dir := filepath.Join("../testdata/wrong-answers", name)
 		r, err := readRecording(dir)

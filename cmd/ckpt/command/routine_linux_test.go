@@ -50,6 +50,12 @@ func TestStoppedGPUPodHoldsUpNoRepair(t *testing.T) {
 	}
 }
 
+// In the recording, the operator undid the change, and the next start rejected the pod.
+func TestAdviceWarnsOfAStoppedGPUPod(t *testing.T) {
+	says(t, "verify ../../../testdata/trials/270141-037-2/node.tar.gz", exitBad, "undo the change",
+		"any restart of the kubelet may reject node-2/device-crashes-2b, which has no running app container")
+}
+
 func TestChangeThatRejectsAStoppedPodKeepsItsAlarm(t *testing.T) {
 	n := newPodNode(t, podNeeds{pinned: true})
 	n.kubeletRuns = true

@@ -74,8 +74,8 @@ func AnswerFor(s *Scenario) Answer {
 		a.Outcome, a.Stops = Bad, a.advice.stops
 		a.Problems, a.Actions, a.Simulated = a.advice.problems, a.advice.actions, a.advice.simulated
 		a.Start = ch.withDoubtOfCrash(a.Start)
-		if warning := a.advice.runningInit; warning != nil && !slices.ContainsFunc(a.found, isAboutRunningInit) {
-			a.found = append(slices.Clip(a.found), *warning)
+		for _, warning := range a.advice.routineRisks {
+			a.found = withRoutineRisk(a.found, warning)
 		}
 		// The actions are still needed if a script that may delete the refused files leaves them alone.
 		if a.Stops && ch.evidence().mayAllBeDeleted() {

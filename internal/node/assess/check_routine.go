@@ -1,6 +1,8 @@
 package assess
 
 import (
+	"slices"
+
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
@@ -11,8 +13,11 @@ import (
 // routineRiskCheck is for pods without a running app container, which any restart of the kubelet may reject. It only warns.
 type routineRiskCheck struct{ baseCheck }
 
-// initRuns is the Cause of the warning for pods in which an init container runs.
-const initRuns problem.Cause = "init-runs"
+// The causes of the warnings.
+const (
+	initRuns    problem.Cause = "init-runs"    // an init container of the pod runs
+	nothingRuns problem.Cause = "nothing-runs" // no container of the pod runs
+)
 
 func (ch routineRiskCheck) find() (all []problem.Problem) {
 	warn := func(pods []startup.Holder, cause problem.Cause, one, many, hint string) {
@@ -31,12 +36,25 @@ func (ch routineRiskCheck) find() (all []problem.Problem) {
 		initHint = "before you restart the kubelet, " + waitForAppContainers(ch.Node, initializing)
 	}
 	warn(initializing, initRuns, "whose init container is still running", "whose init containers are still running", initHint)
-	warn(idle, "", "which has no running app container", "which have no running app container", afterStart)
+	warn(idle, nothingRuns, "which has no running app container", "which have no running app container", afterStart)
 	return all
+}
+
+// withRoutineRisk returns found with a warning about the start after the advised steps. If found has a warning with the same
+// cause, the new one replaces it only if it names a further pod.
+func withRoutineRisk(found []problem.Problem, warning problem.Problem) []problem.Problem {
+	known := findFirst(found, func(p problem.Problem) bool { return p.Cause == warning.Cause })
+	isNew := func(pod startup.Holder) bool { return known == nil || !problem.HasPod(known.Pods, pod.Pod) }
+	if !slices.ContainsFunc(warning.Pods, isNew) {
+		return found
+	}
+	return append(filter(found, func(p problem.Problem) bool { return p.Cause != warning.Cause }), warning)
 }
 
 func waitForAppContainers(n *node.Snapshot, pods []startup.Holder) string {
 	return "wait until the app containers of " + podsPhrase(n, pods) + " have started"
 }
+
+func isRoutineRisk(p problem.Problem) bool { return p.Cause == initRuns || p.Cause == nothingRuns }
 
 func isAboutRunningInit(p problem.Problem) bool { return p.Cause == initRuns }

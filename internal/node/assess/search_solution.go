@@ -31,8 +31,8 @@ type solution struct {
 	notes []note
 	// doubtAfterFix is what stays unknown after ckpt fix, if the costs name it.
 	doubtAfterFix *gap.Gap
-	// runningInit is the warning about init containers that the start after the actions may end, or nil.
-	runningInit *problem.Problem
+	// routineRisks are the warnings about pods without a running app container, which the start after the actions may reject.
+	routineRisks []problem.Problem
 	// keepsUnknownFields is set if the configuration has unknown fields that the actions do not correct.
 	keepsUnknownFields bool
 	// adaptsFileToEdit is set if the actions change a setting on the node, and then adapt a state file to it.
@@ -76,7 +76,7 @@ func (x *search) solve() solution {
 		}
 	}
 	out.addNoteOnAvoidingDrain(best)
-	out.addRunningInit(best)
+	out.addRoutineRisks(best)
 	out.addNote(x.node.edit.noteOnAssumedGates(out.actions))
 	out.adviseNewerCkpt(x.node.Node)
 	return out
@@ -93,13 +93,14 @@ func (out *solution) adviseNewerCkpt(n *node.Snapshot) {
 	out.actions = slices.Insert(out.actions, 0, upgrade)
 }
 
-// addRunningInit adds the warning about init containers that the start after the plan t may end. A node whose kubelet does not
-// start has no such warning of its own.
-func (out *solution) addRunningInit(t *trial) {
-	out.runningInit = findFirst(t.fixed.problems(), isAboutRunningInit)
+// addRoutineRisks adds the warnings about pods without a running app container, which the start after the plan t may reject. A
+// node whose kubelet does not start has no such warnings of its own.
+func (out *solution) addRoutineRisks(t *trial) {
+	out.routineRisks = filter(t.fixed.problems(), isRoutineRisk)
+	runningInit := findFirst(out.routineRisks, isAboutRunningInit)
 	needsConsent := func(a Action) bool { return a.isFix() && !a.AllowLoss }
-	if n := t.fixed.Node; out.runningInit != nil && n.Kubelet.Running && slices.ContainsFunc(out.actions, needsConsent) {
-		out.addNote("before you run ckpt fix, " + waitForAppContainers(n, out.runningInit.Pods))
+	if n := t.fixed.Node; runningInit != nil && n.Kubelet.Running && slices.ContainsFunc(out.actions, needsConsent) {
+		out.addNote("before you run ckpt fix, " + waitForAppContainers(n, runningInit.Pods))
 	}
 }
 
