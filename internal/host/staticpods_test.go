@@ -36,6 +36,7 @@ func TestStaticPodSpecs(t *testing.T) {
 		"copy that differs":    {[]layer{{"etc/m/etcd.bak": edited}}, ""},
 		"two pods of its name": {[]layer{{"var/log/pods/default_etcd-n1_" + strings.Repeat("f", 32) + "/c/0.log": ""}}, ""},
 		"second document":      {[]layer{{"etc/m/etcd.yaml": etcdManifest + "\n---\n" + edited}}, "2"},
+		"copy with half a GPU": {[]layer{{"etc/m/etcd.bak": strings.Replace(etcdManifest, "cpu: 2", "cpu: 4, a.io/gpu: 0.5", 1)}}, "2"},
 		"damaged":              {[]layer{{"etc/m/etcd.yaml": etcdManifest[:40]}}, ""},
 	} {
 		got := ""

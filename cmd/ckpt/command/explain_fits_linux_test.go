@@ -204,3 +204,30 @@ func TestFitsNotesThatHugePagesMayBeTooNew(t *testing.T) {
 		}
 	}
 }
+
+// An API server 1.34 refuses 512 and 3Mi of hugepages-2Mi, and half a GPU. It accepts 0 hugepages, and 1000m of a GPU.
+func TestFitsRefusesPartsOfPagesAndDevices(t *testing.T) {
+	const notWholePages, notWhole = "is in bytes, and must be a multiple of the page size, 2Mi", "must be a whole number"
+	dir, manifest := runningNode(t, func(*fakenode.Node) {}), filepath.Join(t.TempDir(), "pod.yaml")
+	for _, c := range []struct{ resource, amount, refusal string }{
+		{"hugepages-2Mi", "512", notWholePages},
+		{"hugepages-2Mi", "3Mi", notWholePages},
+		{"hugepages-2MB", "4Mi", "has no valid page size"},
+		{"hugepages-0", "4Mi", "has no valid page size"},
+		{gpuResource, "0.5", notWhole},
+		{gpuResource, "1500m", notWhole},
+		{"hugepages-2Mi", "0", ""},
+		{"hugepages-2Mi", "1.5Gi", ""},
+		{gpuResource, "1000m", ""},
+		{"kubernetes.io/batch-cpu", "500m", ""},
+	} {
+		setContent(t, manifest, "spec: {containers: [{name: c, resources: {limits: {cpu: 1, "+c.resource+": "+c.amount+"}}}]}")
+		for _, pod := range []string{"cpu=1,memory=1Gi," + c.resource + "=" + c.amount, manifest} {
+			code, out, errs := runCkpt("explain", dir, "--fits", pod)
+			isRefused := code == exitUsage && strings.Contains(errs, c.resource) && strings.Contains(errs, c.refusal)
+			if isRefused != (c.refusal != "") || (code == exitUsage && !isRefused) {
+				t.Errorf("%s=%s in %s: exit code %d, want the refusal %q:\n%s%s", c.resource, c.amount, pod, code, c.refusal, out, errs)
+			}
+		}
+	}
+}

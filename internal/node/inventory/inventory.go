@@ -235,3 +235,9 @@ func IsHugePages(name kubelet.ResourceName) bool {
 
 // IsExtended reports whether a resource has a vendor prefix, such as nvidia.com/gpu.
 func IsExtended(name kubelet.ResourceName) bool { return strings.Contains(string(name), "/") }
+
+// IsNative reports whether the prefix of a resource belongs to Kubernetes. The API server and the kubelet do not treat such a
+// resource as an extended one.
+func IsNative(name kubelet.ResourceName) bool {
+	return strings.Contains(string(name), "kubernetes.io/")
+}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/quantity"
-	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 const (
@@ -308,48 +307,4 @@ func (s *Spec) requirements() (all []kubelet.Requirements) {
 		all = append(all, *s.Resources)
 	}
 	return all
-}
-
-// toValidSpec converts a pod that no API server has validated. Beyond toSpec, it refuses invalid requests,
-// and containers that request more than the pod-level resources allow.
-func (o *podObject) toValidSpec() (*Spec, error) {
-	spec, err := o.toSpec()
-	if err != nil {
-		return nil, err
-	}
-	if spec.Resources != nil {
-		peak := spec.peakRequests()
-		for _, name := range sorted.Keys(peak) {
-			request, requested := spec.Resources.Requests[name]
-			limit, limited := spec.Resources.Limits[name]
-			exceedsRequest := requested && peak[name].Cmp(request) > 0
-			exceedsLimit := limited && peak[name].Cmp(limit) > 0
-			if exceedsRequest || exceedsLimit {
-				return nil, fmt.Errorf("the containers request more %s than the pod-level resources allow", name)
-			}
-		}
-	}
-	for _, r := range spec.requirements() {
-		if err := validate(r); err != nil {
-			return nil, err
-		}
-	}
-	return spec, nil
-}
-
-// validate returns an error for a request that is negative, exceeds its limit, or names an unknown resource.
-func validate(r kubelet.Requirements) error {
-	for _, name := range sorted.Keys(r.Requests) {
-		isStandard := name == "cpu" || name == "memory" || name == "ephemeral-storage" || IsHugePages(name)
-		limit, limited := r.Limits[name]
-		switch {
-		case !isStandard && !IsExtended(name):
-			return fmt.Errorf("unknown resource %q: expected cpu, memory, hugepages-SIZE or VENDOR/DEVICE", name)
-		case r.Requests[name].Sign() < 0:
-			return fmt.Errorf("the request for %q is negative", name)
-		case limited && r.Requests[name].Cmp(limit) > 0:
-			return fmt.Errorf("the request for %q exceeds its limit", name)
-		}
-	}
-	return nil
 }

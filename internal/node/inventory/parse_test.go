@@ -21,6 +21,9 @@ var manifests = []struct{ text, want string }{
 	{`spec: {resources: {limits: {cpu: 1}}, ` + oneContainer + `}`, "more cpu than the pod"},
 	{`spec: {containers: [{name: c}, {name: c}]}`, "a unique name"},
 	{`spec: {containers: [{name: c, resources: {limits: {cpu: 1}, requests: {cpu: 2}}}]}`, "exceeds its limit"},
+	{`spec: {containers: [{name: c, resources: {limits: {a.io/gpu: 1.5}, requests: {a.io/gpu: 1}}}]}`, "must be a whole number"},
+	{`spec: {initContainers: [{name: i, resources: {requests: {hugepages-1Gi: 4}}}], ` + oneContainer + `}`, "is in bytes"},
+	{`spec: {resources: {limits: {hugepages-1Gi: 4}}, ` + oneContainer + `}`, "is in bytes"},
 	{`spec: {containers: [{name: c, resources: {limits: {cpu: many}}}]}`, `spec.containers[0].resources.limits.cpu: "many" is not an amount`},
 	{`spec: {containers: [{name: c, resources: {limits: {memory: 1GB}}}]}`, `"1GB" is not an amount: did you mean 1Gi?`},
 	{`spec: {containers: [{name: c, resources: {limits: {cpu: }}}]}`, "limits.cpu has no amount"},
@@ -60,6 +63,14 @@ func TestParseManifest(t *testing.T) {
 		if !strings.Contains(got, m.want) {
 			t.Errorf("%s: got %s, want %s", m.text, got, m.want)
 		}
+	}
+}
+
+// An API server can hold such amounts in pods that are older than its validation.
+func TestListedPodMayHavePartOfAPage(t *testing.T) {
+	const pod = `{"spec":{"containers":[{"name":"c","resources":{"limits":{"hugepages-2Mi":"3Mi"}}}]}}`
+	if _, err := ParsePod([]byte(pod)); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
@@ -102,7 +101,7 @@ func extendedRequests(c inventory.Container) (names []kubelet.ResourceName) {
 		return nil
 	}
 	for name, amount := range c.Resources.Requests {
-		mayBeDevice := inventory.MayBeDevice(name) && !strings.Contains(string(name), "kubernetes.io/")
+		mayBeDevice := inventory.MayBeDevice(name) && !inventory.IsNative(name)
 		if mayBeDevice && amount.Sign() > 0 && !slices.Contains(c.Claimed, name) {
 			names = append(names, name)
 		}
