@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bytes"
 	"maps"
 	"os"
 	"slices"
@@ -71,12 +70,13 @@ func TestReturningPodsHoldUpNoRepair(t *testing.T) {
 	}
 }
 
-func TestDeviceFileWithoutWholeEntryIsNotSalvagedAfterABoot(t *testing.T) {
+func TestDeviceFileThatMayLackAPodIsNotSalvagedAfterABoot(t *testing.T) {
 	bootedNode := func() *podNode { return newBootedPodNode(t, podNeeds{extended: oneGPU}) }
 	intact := string(bootedNode().Files[fakenode.DeviceFile])
 	before := func(member string) string { return intact[:strings.Index(intact, member)] }
 	for _, damaged := range effort.Few(2, []string{
-		before(`"ContainerName"`),
+		`{"Data":{"PodDeviceEntries":null,"RegisteredDevices":{"` + gpuResource + `":["gp`,
+		before(`],"RegisteredDevices"`),
 		before(`"AllocResp"`),
 		before(`"PodUID"`),
 		`{"Data":{"PodDeviceEntries":[],"RegisteredDevices":{"` + gpuResource + `":["gpu-0"]}},"Checksum":12345}`,
@@ -92,9 +92,9 @@ func TestDeviceFileWithoutWholeEntryIsNotSalvagedAfterABoot(t *testing.T) {
 	}
 }
 
-func TestWholeDeviceEntryIsSalvagedAfterABoot(t *testing.T) {
+func TestWholeListOfDeviceEntriesIsSalvagedAfterABoot(t *testing.T) {
 	n := newBootedPodNode(t, podNeeds{extended: oneGPU})
-	n.Files[fakenode.DeviceFile], _, _ = bytes.Cut(n.Files[fakenode.DeviceFile], []byte(`"RegisteredDevices"`))
+	n.CutAfterDeviceEntries()
 	root := n.write(false)[1]
 	says(t, "fix --yes --allow-loss --root "+root, exitGood, "Done: wrote kubelet_internal_checkpoint")
 	state, _, err := kubelet.ReadDevices([]byte(contentOf(t, root+deviceFileOfNode)))

@@ -123,7 +123,7 @@ func TestTruncatedDeviceFileThatNoPodNeeds(t *testing.T) {
 	}
 }
 
-// The file ends before its first entry names a device, so nothing can be salvaged.
+// No pod requests a device, so fix can write a file without entries. The UID in the old file is a reason to ask first.
 func TestTruncatedDeviceFileThatNamesARunningPod(t *testing.T) {
 	n := newPodNode(t, podNeeds{})
 	complete := newPodNode(t, podNeeds{extended: oneGPU}).Files[fakenode.DeviceFile]

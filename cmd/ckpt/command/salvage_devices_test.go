@@ -1,6 +1,8 @@
 package command
 
 import (
+	"bytes"
+	"encoding/json"
 	"os"
 	"regexp"
 	"strings"
@@ -33,82 +35,106 @@ func newTwoDeviceNode(t *testing.T) twoDeviceNode {
 	return n
 }
 
-// repair returns what ckpt fix makes of a damaged device file.
-func (n twoDeviceNode) repair(t *testing.T, damaged string) string {
+// repair returns what ckpt fix --allow-loss makes of a damaged device file.
+func (n twoDeviceNode) repair(t *testing.T, damaged string, wantCode int) string {
 	t.Helper()
 	setContent(t, n.dir+deviceFileOfNode, damaged)
 	setModTime(t, n.dir+deviceFileOfNode, fakenode.LongAgo) // ckpt waits after a recent write
-	says(t, "fix --yes --allow-loss "+n.dir, exitGood, "Done: wrote kubelet_internal_checkpoint")
-	if err := os.Remove(n.dir + "/var/lib/kubelet/ckpt-fix.log"); err != nil { // so that no accepted loss carries over
+	says(t, "fix --yes --allow-loss "+n.dir, wantCode)
+	if err := os.RemoveAll(n.dir + "/var/lib/kubelet/ckpt-fix.log"); err != nil { // so that no accepted loss carries over
 		t.Fatal(err)
 	}
 	return contentOf(t, n.dir+deviceFileOfNode)
 }
 
-// wantSalvage requires a repair that keeps just these entries, and no registered devices.
-func (n twoDeviceNode) wantSalvage(t *testing.T, damaged string, entries []kubelet.DeviceEntry) {
+// wantSalvage requires a repair that keeps all entries, and no registered devices.
+func (n twoDeviceNode) wantSalvage(t *testing.T, damaged string) {
 	t.Helper()
-	got, _, err := kubelet.ReadDevices([]byte(n.repair(t, damaged)))
-	want := &kubelet.DeviceState{PodDeviceEntries: entries, RegisteredDevices: map[string][]string{}}
+	got, _, err := kubelet.ReadDevices([]byte(n.repair(t, damaged, exitGood)))
+	want := &kubelet.DeviceState{PodDeviceEntries: n.entries, RegisteredDevices: map[string][]string{}}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
-		t.Errorf("the repair of %s differs (-want +got), with the error %v:\n%s", damaged, err, diff)
+		t.Errorf("the repair of %q differs (-want +got), with the error %v:\n%s", damaged, err, diff)
 	}
 }
+
+func (n twoDeviceNode) wantLeftAlone(t *testing.T, damaged string) {
+	t.Helper()
+	if got := n.repair(t, damaged, exitBad); got != damaged {
+		t.Errorf("fix has replaced %q with %s", damaged, got)
+	}
+}
+
+// endOfEntries returns the length of a device file up to and including the bracket that closes its list of entries.
+func endOfEntries(text string) int { return strings.Index(text, `,"RegisteredDevices"`) }
 
 func TestDeviceFileOfEveryLength(t *testing.T) {
 	n := newTwoDeviceNode(t)
 	for length := 1; length < len(n.original); length += effort.Every(1) {
-		truncated := n.original[:length]
-		if strings.Contains(truncated, `"Checksum":`) {
-			if got := n.repair(t, truncated); got != n.original {
+		switch truncated := n.original[:length]; {
+		case strings.Contains(truncated, `"Checksum":`):
+			if got := n.repair(t, truncated, exitGood); got != n.original {
 				t.Errorf("the repair of %s is %s, want the original", truncated, got)
 			}
-			continue
+		case length >= endOfEntries(n.original):
+			n.wantSalvage(t, truncated)
+		default:
+			n.wantLeftAlone(t, truncated)
 		}
-		var whole []kubelet.DeviceEntry
-		for i, text := range n.texts {
-			if strings.Contains(truncated, text) {
-				whole = append(whole, n.entries[i])
-			}
-		}
-		n.wantSalvage(t, truncated, whole)
 	}
 }
 
-func TestSalvageOfCorruptDeviceFile(t *testing.T) {
+func TestDeviceFileWithNULBytes(t *testing.T) {
 	n := newTwoDeviceNode(t)
-	second := n.texts[1]
-	n.wantSalvage(t, strings.Replace(n.original, ","+second, "", 1), n.entries[:1])
-	n.wantSalvage(t, strings.Replace(n.original, n.texts[0]+",", "", 1), n.entries[1:])
-
-	// The wrong checksum keeps ckpt from restoring the original.
-	withSecond := func(entry string) string {
-		start, _, _ := strings.Cut(strings.Replace(n.original, second, entry, 1), `"Checksum":`)
-		return start + `"Checksum":12345}`
+	withNULs := func(from, to int) string {
+		return n.original[:from] + strings.Repeat("\x00", to-from) + n.original[to:]
 	}
-	for _, member := range []string{`"PodUID":"[^"]*",`, `"ContainerName":"[^"]*",`, `"ResourceName":"[^"]*",`,
-		`"DeviceIDs":\{[^}]*\},`, `,"AllocResp":"[^"]*"`} {
-		n.wantSalvage(t, withSecond(regexp.MustCompile(member).ReplaceAllString(second, "")), n.entries[:1])
-	}
-
-	// A plugin's response may be empty.
-	n.entries[1].AllocResp = []byte{}
-	n.wantSalvage(t, withSecond(regexp.MustCompile(`"AllocResp":"[^"]*"`).ReplaceAllString(second, `"AllocResp":""`)), n.entries)
+	first, second, end := strings.Index(n.original, n.texts[0]), strings.Index(n.original, n.texts[1]), endOfEntries(n.original)
+	n.wantLeftAlone(t, withNULs(first+15, first+45))
+	n.wantLeftAlone(t, withNULs(second+15, second+45))
+	n.wantLeftAlone(t, withNULs(second-1, end-1))
+	n.wantLeftAlone(t, withNULs(end-1, len(n.original)))
+	n.wantSalvage(t, withNULs(end, len(n.original)))
+	n.wantSalvage(t, withNULs(end+25, end+55))
+	n.wantSalvage(t, withNULs(len(n.original)-6, len(n.original)))
 }
 
-// In these recordings, the running kubelet has reported its devices.
-func TestSalvageKeepsReportedDevicesInTheSimulation(t *testing.T) {
-	withoutLastEntry := func(trial string) (dir string) {
-		dir = unpackNode(t, "../../../testdata/trials/"+trial+"/node.tar.gz")
-		rewriteFile(t, dir+deviceFileOfNode, func(text string) string {
-			return text[:strings.LastIndex(text, `,{"PodUID"`)] + text[strings.Index(text, `],"RegisteredDevices"`):]
-		})
-		return dir
+func TestEditedDeviceFileIsLeftAlone(t *testing.T) {
+	n := newTwoDeviceNode(t)
+	edited := strings.Replace(n.original, ","+n.texts[1], "", 1)
+	withoutResponse := regexp.MustCompile(`,"AllocResp":"[^"]*"`).ReplaceAllString(n.original, "")
+	for _, damaged := range []string{
+		edited,
+		edited + "more text",
+		"$ cat kubelet_internal_checkpoint\n" + edited,
+		edited[:len(edited)-3],
+		strings.Replace(edited, `},"Checksum"`, `,"Checksum"`, 1),
+		withoutResponse[:endOfEntries(withoutResponse)],
+	} {
+		n.wantLeftAlone(t, damaged)
 	}
-	// Without a repair of its memory file, the real kubelet rejected a pod.
-	says(t, "fix --yes --allow-loss "+withoutLastEntry("7599-018-1"), exitGood,
-		"Done: wrote memory_manager_state and kubelet_internal_checkpoint")
-	// The pod that loses its entry can get a free device.
-	says(t, "fix --yes --allow-loss "+withoutLastEntry("1229-037-1"), exitGood,
-		"may reject node-2/no-image-1b-p2t6t, which has no running app container")
+}
+
+func TestSalvageOfIndentedDeviceFile(t *testing.T) {
+	n := newTwoDeviceNode(t)
+	var indented bytes.Buffer
+	if err := json.Indent(&indented, []byte(n.original), "", "  "); err != nil {
+		t.Fatal(err)
+	}
+	truncated, _, _ := strings.Cut(indented.String(), "RegisteredDevices")
+	n.wantSalvage(t, truncated)
+}
+
+func TestOtherFileIsRepairedBesideADeviceFileThatIsLeftAlone(t *testing.T) {
+	n := newTwoDeviceNode(t)
+	setContent(t, n.dir+"/var/lib/kubelet/"+fakenode.CPUFile, `{"poli`)
+	setModTime(t, n.dir+"/var/lib/kubelet/"+fakenode.CPUFile, fakenode.LongAgo)
+	n.wantLeftAlone(t, n.original[:strings.Index(n.original, n.texts[1])])
+	says(t, "verify "+n.dir+"/var/lib/kubelet/"+fakenode.CPUFile, exitGood)
+}
+
+// In this recording, the running kubelet has reported its devices. Without a repair of its memory file, it rejected a pod.
+func TestSalvageKeepsReportedDevicesInTheSimulation(t *testing.T) {
+	dir := unpackNode(t, "../../../testdata/trials/7599-018-1/node.tar.gz")
+	rewriteFile(t, dir+deviceFileOfNode, func(text string) string { return text[:endOfEntries(text)] })
+	says(t, "fix --yes --allow-loss "+dir, exitGood, "Done: wrote memory_manager_state and kubelet_internal_checkpoint")
 }

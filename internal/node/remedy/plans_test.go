@@ -253,7 +253,7 @@ func TestDamagedDeviceFile(t *testing.T) {
 		{name: "empty, and no pod requests a device", file: devices, happen: node(plain, ""), steps: "renew", says: "no pod requests a device"},
 		{name: "empty, and a pod requests a device", file: devices, happen: node(withGPU, "")},
 		{name: "it names a pod that has left", file: devices, happen: node(plain, worker), steps: "renew"},
-		{name: "it names a running pod", file: devices, happen: node(plain, app), steps: "salvage", loses: "?"},
+		{name: "it names a running pod", file: devices, happen: node(plain, app), steps: "renew", loses: "?"},
 	})
 }
 

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"regexp"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -11,8 +13,8 @@ import (
 )
 
 // salvage proposes a valid file with what can still be read of a damaged one, adapted to the node where that is necessary.
-// It returns nil if nothing can be read, or if the adaptation fails. Normally the step counts as a loss for unknown pods,
-// because entries may have been in the unreadable part.
+// It returns nil if nothing can be read, if the adaptation fails, or if a device file may lack an entry. Normally the step
+// counts as a loss for unknown pods, because entries may have been in the unreadable part.
 func (p *planner) salvage(file string) *Step {
 	old := p.input.Files[file]
 	readable, truncated := p.encodeReadablePart(file, old)
@@ -25,11 +27,17 @@ func (p *planner) salvage(file string) *Step {
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}
 	}
 	if file == startup.DeviceCheckpoint {
-		kept := p.wholeDeviceEntries(readable)
-		if len(kept.PodDeviceEntries) == 0 && p.input.Running.Idle() {
-			return nil // a valid file without entries helps no pod, and would hide that returning pods may get no devices
+		state, _ := p.input.ContentOf(file, readable).(*kubelet.DeviceState)
+		if state == nil || len(state.PodDeviceEntries) == 0 {
+			return nil // a valid file without entries helps no pod, and can hide that pods may get no devices
 		}
-		readable = p.encode(kept)
+		// One kept entry makes the kubelet check every pod that requests its resource. With only some of the entries, the
+		// kubelet can therefore reject running pods that it would keep with the damaged file.
+		if !isDamagedAfterDeviceEntries(old, readable) {
+			return nil
+		}
+		// The rest of RegisteredDevices may be lost, so none of it is kept. Plugins report their devices when they register.
+		readable = p.encode(&kubelet.DeviceState{PodDeviceEntries: state.PodDeviceEntries, RegisteredDevices: map[string][]string{}})
 	}
 	if recordsResizes(file) && p.input.Running.Idle() {
 		return nil // the pods' specs are a safer source than values that no checksum confirms
@@ -62,25 +70,25 @@ func (p *planner) salvage(file string) *Step {
 	return step
 }
 
-// wholeDeviceEntries returns a device state that has only the complete entries of readable. With an incomplete entry, the
-// kubelet would reject the pod, or start its container without the devices.
-//
-// The state lists no registered devices. A listed resource has the capacity 0 until its plugin registers again, so the kubelet
-// would reject a running pod whose entry is lost.
-func (p *planner) wholeDeviceEntries(readable []byte) *kubelet.DeviceState {
-	kept := &kubelet.DeviceState{RegisteredDevices: map[string][]string{}}
-	state, _ := p.input.ContentOf(startup.DeviceCheckpoint, readable).(*kubelet.DeviceState)
-	if state == nil {
-		return kept
+// isDamagedAfterDeviceEntries reports whether the damage in a device file comes only after its list of entries. readable is the
+// valid file that encodeReadablePart has made of it.
+func isDamagedAfterDeviceEntries(damaged, readable []byte) bool {
+	fault := jsonfault.Find(damaged)
+	if fault == nil { // only the checksum shows the damage, so an entry may have been deleted
+		return false
 	}
-	for _, e := range state.PodDeviceEntries {
-		// A plugin's response may be empty, but a kubelet never writes it as null.
-		if e.PodUID != "" && e.ContainerName != "" && e.ResourceName != "" && len(e.IDs()) > 0 && e.AllocResp != nil {
-			kept.PodDeviceEntries = append(kept.PodDeviceEntries, e)
-		}
+	_, rest, _ := bytes.Cut(damaged[:fault.Offset], []byte(`"PodDeviceEntries":`))
+	list, err := jsontext.NewDecoder(bytes.NewReader(rest)).ReadValue()
+	// An intact list is encoded anew to the same text. One with a missing or misspelt member is not.
+	if err != nil || list.Compact() != nil || !bytes.Contains(readable, list) {
+		return false
 	}
-	return kept
+	// If the checksum comes before the fault, its remaining digits must match.
+	digits := deviceChecksum.FindSubmatch(rest)
+	return digits == nil || bytes.HasPrefix(deviceChecksum.FindSubmatch(readable)[1], digits[1])
 }
+
+var deviceChecksum = regexp.MustCompile(`"Checksum":\s*(\d+)`)
 
 // proposeReadablePart returns a step that writes readable in place of the damaged file. The content is adapted to the node if
 // it is faulty, or if alwaysAdapt is set. The result is nil if that adaptation fails.

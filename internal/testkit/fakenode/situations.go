@@ -181,7 +181,7 @@ var Situations = []Situation{
 		n.ReplaceText(AllocatedFile, `{\"limits\":{\"cpu\":\"2\",\"memory\":\"2Gi`, `{\"limits\":{\"cpu\":\"2\",\"memory\":\"4Gi`)
 	}, ""},
 	{"The file of the device manager truncated", func(n *Node) { n.Files[DeviceFile] = n.Files[DeviceFile][:900] }, ""},
-	{"The same, after ckpt fix --allow-loss", func(n *Node) { n.Files[DeviceFile] = n.Files[DeviceFile][:900]; n.Fix("--allow-loss") }, ""},
+	{"The same, after ckpt fix --allow-loss", func(n *Node) { n.CutAfterDeviceEntries(); n.Fix("--allow-loss") }, ""},
 	{"A file deleted while pods run", func(n *Node) { delete(n.Files, CPUFile) }, ""},
 	{"Both files deleted while pods run", func(n *Node) { delete(n.Files, CPUFile); delete(n.Files, MemoryFile) }, ""},
 	{"All state files deleted while pods run", func(n *Node) { n.Files = nil }, ""},
