@@ -56,6 +56,31 @@ func TestAdviceWarnsOfAStoppedGPUPod(t *testing.T) {
 		"any restart of the kubelet may reject node-2/device-crashes-2b, which has no running app container")
 }
 
+// Now the kubelet would reject prod/db for its CPUs. After the advice, that pod has the same risk as prod/web.
+func TestOneWarningNamesAllStoppedGPUPodsAfterTheAdvice(t *testing.T) {
+	n := newPodNode(t, podNeeds{pinned: true, extended: oneGPU})
+	n.SMT, n.Config["reservedSystemCPUs"] = true, "0-1,4-14"
+	n.Config["cpuManagerPolicyOptions"] = map[string]string{"full-pcpus-only": "true"}
+	for _, slice := range []string{"kubepods.slice", "kubepods.slice/kubepods-burstable.slice"} {
+		n.Others["sys/fs/cgroup/"+slice+"/cgroup.events"] = "populated 0\n"
+	}
+	states := n.statesWith(map[string]podNeeds{dbUID: n.db, webUID: {extended: oneGPU}})
+	devices := states[fakenode.DeviceFile].(*kubelet.DeviceState)
+	db, web := devices.PodDeviceEntries[0], devices.PodDeviceEntries[0]
+	db.PodUID, web.PodUID, web.DeviceIDs = dbUID, webUID, kubelet.DevicesPerNUMA{0: {"gpu-1"}}
+	devices.PodDeviceEntries = []kubelet.DeviceEntry{db, web}
+	for file, content := range states {
+		n.Encode(file, content)
+	}
+	root := n.write(false)[1]
+	setRunning(t, root, dbUID, false)
+	setRunning(t, root, webUID, false)
+	_, out, _ := runCkpt("verify", "--root", root)
+	if strings.Count(out, "any restart") != 1 || !strings.Contains(out, "may reject prod/db and prod/web, which have no running") {
+		t.Errorf("want one warning about both pods:\n%s", out)
+	}
+}
+
 func TestChangeThatRejectsAStoppedPodKeepsItsAlarm(t *testing.T) {
 	n := newPodNode(t, podNeeds{pinned: true})
 	n.kubeletRuns = true
