@@ -107,11 +107,20 @@ func TestEditedDeviceFileIsLeftAlone(t *testing.T) {
 		edited + "more text",
 		"$ cat kubelet_internal_checkpoint\n" + edited,
 		edited[:len(edited)-3],
+		strings.Replace(edited, `"Checksum":`, `"checksum" : `, 1) + "more text",
 		strings.Replace(edited, `},"Checksum"`, `,"Checksum"`, 1),
 		withoutResponse[:endOfEntries(withoutResponse)],
 	} {
 		n.wantLeftAlone(t, damaged)
 	}
+}
+
+// No running pod on this node requests a device, so fix would replace a truncated file with an empty one.
+func TestDeviceFileWithWrongChecksumIsNotEmptied(t *testing.T) {
+	const corrupt = `{"Data":{"PodDeviceEntries":[],"RegisteredDevices":{}},"Checksum":12345}`
+	dir := unpackNode(t, "../../../testdata/trials/1229-008-2/node.tar.gz")
+	rewriteFile(t, dir+deviceFileOfNode, func(string) string { return corrupt })
+	says(t, "fix --yes --allow-loss "+dir, exitBad, "Nothing was changed")
 }
 
 func TestSalvageOfIndentedDeviceFile(t *testing.T) {

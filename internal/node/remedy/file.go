@@ -34,6 +34,9 @@ func conversionTo(blob []byte) *Step {
 // assignments of the old file. It returns nil if an empty file would not help.
 func (p *planner) replaceWithEmpty(file string) *Step {
 	kind := kubelet.KindOfName(file)
+	if v := p.input.Verdict(file); kind == kubelet.Device && v.State == kubelet.StateCorrupt && !format.LacksChecksum(v.Checksums) {
+		return nil // an entry may have been deleted, and only --reseal keeps such an edit
+	}
 	empty, ok := p.emptyState(kind)
 	if !ok {
 		return nil

@@ -77,18 +77,19 @@ func isDamagedAfterDeviceEntries(damaged, readable []byte) bool {
 	if fault == nil { // only the checksum shows the damage, so an entry may have been deleted
 		return false
 	}
-	_, rest, _ := bytes.Cut(damaged[:fault.Offset], []byte(`"PodDeviceEntries":`))
+	beforeFault := damaged[:fault.Offset]
+	_, rest, _ := bytes.Cut(beforeFault, []byte(`"PodDeviceEntries":`))
 	list, err := jsontext.NewDecoder(bytes.NewReader(rest)).ReadValue()
-	// An intact list is encoded anew to the same text. One with a missing or misspelt member is not.
+	// A list that a kubelet has written is encoded anew to the same text. One with a missing or misspelt member is not.
 	if err != nil || list.Compact() != nil || !bytes.Contains(readable, list) {
 		return false
 	}
 	// If the checksum comes before the fault, its remaining digits must match.
-	digits := deviceChecksum.FindSubmatch(rest)
+	digits := deviceChecksum.FindSubmatch(beforeFault)
 	return digits == nil || bytes.HasPrefix(deviceChecksum.FindSubmatch(readable)[1], digits[1])
 }
 
-var deviceChecksum = regexp.MustCompile(`"Checksum":\s*(\d+)`)
+var deviceChecksum = regexp.MustCompile(`(?i)"checksum"\s*:\s*(\d+)`)
 
 // proposeReadablePart returns a step that writes readable in place of the damaged file. The content is adapted to the node if
 // it is faulty, or if alwaysAdapt is set. The result is nil if that adaptation fails.
