@@ -58,7 +58,7 @@ func validate(r kubelet.Requirements) error {
 	return nil
 }
 
-// checkIsWhole returns an error for a part of a hugepage, or a fraction of an extended resource. Like the API server, it first
+// checkIsWhole returns an error for a partial hugepage, or a fraction of an extended resource. Like the API server, it first
 // rounds hugepages up to whole bytes, and other amounts to thousandths.
 func checkIsWhole(name kubelet.ResourceName, amount quantity.Quantity) error {
 	switch {
@@ -68,7 +68,7 @@ func checkIsWhole(name kubelet.ResourceName, amount quantity.Quantity) error {
 		if err != nil || !isInteger || pageBytes <= 0 {
 			return fmt.Errorf("%q has no valid page size: expected a name such as hugepages-2Mi", name)
 		}
-		if bytes, _ := amount.Scaled(0); bytes%pageBytes != 0 {
+		if total, _ := amount.Scaled(0); total%pageBytes != 0 {
 			return fmt.Errorf("the amount of %q is in bytes, and must be a multiple of the page size, %s", name, size)
 		}
 	case IsExtended(name) && !IsNative(name):
