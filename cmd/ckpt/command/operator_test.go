@@ -91,7 +91,7 @@ func (o *operator) followAdvice() {
 			return
 		}
 		seen[state], promised, warned = true, said.Simulated, said.warnings
-		oldPolicy := o.cpuPolicy()
+		oldPolicy, oldMemoryPolicy := o.cpuPolicy(), o.memoryPolicy()
 		o.takeSteps(said)
 		if strings.Contains(fmt.Sprint(said.Costs), "Talos deletes") && o.Others["sys/fs/cgroup/cgroup.controllers"] == "" {
 			return // the loss was announced, and a node without cgroups cannot show that it is over
@@ -101,12 +101,24 @@ func (o *operator) followAdvice() {
 		if oldPolicy == "none" && o.cpuPolicy() == "static" {
 			o.kubeletRuns = false // a real kubelet would pin the running pods, which the fake node cannot do
 		}
+		if oldMemoryPolicy == "None" && o.memoryPolicy() == "Static" && o.hasOneNUMANode() {
+			warned = append(warned, "assignment-missing") // a real kubelet would add entries that the running pods already follow
+		}
 	}
 	o.T.Fatalf("the advice does not come to an end:\n%s", &o.log)
 }
 
 func (o *operator) cpuPolicy() string {
 	return kubelet.Judge(o.Files[fakenode.CPUFile], kubelet.Options{FileName: fakenode.CPUFile}).Policy
+}
+
+func (o *operator) memoryPolicy() string {
+	return kubelet.Judge(o.Files[fakenode.MemoryFile], kubelet.Options{FileName: fakenode.MemoryFile}).Policy
+}
+
+func (o *operator) hasOneNUMANode() bool {
+	state, _, err := kubelet.ReadMemory(o.Files[fakenode.MemoryFile])
+	return err == nil && len(state.MachineState) == 1
 }
 
 // requireNoNewWarning fails unless verify --strict exits with 0, or fails only for warnings that were given beforehand.

@@ -120,7 +120,10 @@ func TestDeviceFileWithWrongChecksumIsNotEmptied(t *testing.T) {
 	const corrupt = `{"Data":{"PodDeviceEntries":[],"RegisteredDevices":{}},"Checksum":12345}`
 	dir := unpackNode(t, "../../../testdata/trials/1229-008-2/node.tar.gz")
 	rewriteFile(t, dir+deviceFileOfNode, func(string) string { return corrupt })
-	says(t, "fix --yes --allow-loss "+dir, exitBad, "Nothing was changed")
+	says(t, "fix --yes --allow-loss "+dir, exitBad)
+	if got := contentOf(t, dir+deviceFileOfNode); got != corrupt {
+		t.Errorf("fix has written %s", got)
+	}
 }
 
 func TestSalvageOfIndentedDeviceFile(t *testing.T) {
