@@ -67,7 +67,7 @@ func (p *planner) mayRebuildAllocated() bool {
 		return true
 	}
 	// A file that is cut off within its checksum still has all its content, and is salvaged instead.
-	return p.input.IntactContent(file) == nil && !endsInChecksum.Match(p.input.Files[file])
+	return p.input.IntactContent(file) == nil && !endsInChecksum().Match(p.input.Files[file])
 }
 
 // allocationOf returns a pod's entry for allocated_pods_state, and the evidence for it. Each container that has started

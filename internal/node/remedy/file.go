@@ -34,9 +34,6 @@ func conversionTo(blob []byte) *Step {
 // assignments of the old file. It returns nil if an empty file would not help.
 func (p *planner) replaceWithEmpty(file string) *Step {
 	kind := kubelet.KindOfName(file)
-	if v := p.input.Verdict(file); kind == kubelet.Device && v.State == kubelet.StateCorrupt && !format.LacksChecksum(v.Checksums) {
-		return nil // an entry may have been deleted, and only --reseal keeps such an edit
-	}
 	empty, ok := p.emptyState(kind)
 	if !ok {
 		return nil
@@ -112,6 +109,10 @@ func (p *planner) emptyState(kind kubelet.Kind) (content any, ok bool) {
 		}
 		return start.CPU, true
 	case kubelet.Device:
+		v := p.input.Verdict(startup.DeviceCheckpoint)
+		if v.State == kubelet.StateCorrupt && !format.LacksChecksum(v.Checksums) {
+			return nil, false // the checksum is wrong, so someone may have deleted an entry
+		}
 		return new(kubelet.DeviceState), p.evidence().RunsWithoutDevices()
 	case kubelet.DRA:
 		return new(kubelet.DRAState), true

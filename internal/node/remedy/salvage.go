@@ -2,7 +2,6 @@ package remedy
 
 import (
 	"bytes"
-	"regexp"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // salvage proposes a valid file with what can still be read of a damaged one, adapted to the node where that is necessary.
@@ -22,7 +22,7 @@ func (p *planner) salvage(file string) *Step {
 		return nil
 	}
 	// readable is a complete file, encoded anew with its checksum. If it starts with all of old, it only adds what was cut off.
-	lacksOnlyEndOfChecksum := truncated && bytes.HasPrefix(readable, old) && endsInChecksum.Match(old)
+	lacksOnlyEndOfChecksum := truncated && bytes.HasPrefix(readable, old) && endsInChecksum().Match(old)
 	if lacksOnlyEndOfChecksum { // nothing is lost
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}
 	}
@@ -80,16 +80,16 @@ func isDamagedAfterDeviceEntries(damaged, readable []byte) bool {
 	beforeFault := damaged[:fault.Offset]
 	_, rest, _ := bytes.Cut(beforeFault, []byte(`"PodDeviceEntries":`))
 	list, err := jsontext.NewDecoder(bytes.NewReader(rest)).ReadValue()
-	// A list that a kubelet has written is encoded anew to the same text. One with a missing or misspelt member is not.
+	// Encoding reproduces a list that a kubelet has written. If the text differs, a member may be missing or misspelt.
 	if err != nil || list.Compact() != nil || !bytes.Contains(readable, list) {
 		return false
 	}
-	// If the checksum comes before the fault, its remaining digits must match.
-	digits := deviceChecksum.FindSubmatch(beforeFault)
-	return digits == nil || bytes.HasPrefix(deviceChecksum.FindSubmatch(readable)[1], digits[1])
+	// If some digits of the checksum can still be read, they must match. Otherwise an entry may have been deleted.
+	digits := deviceChecksum().FindSubmatch(beforeFault)
+	return digits == nil || bytes.HasPrefix(deviceChecksum().FindSubmatch(readable)[1], digits[1])
 }
 
-var deviceChecksum = regexp.MustCompile(`(?i)"checksum"\s*:\s*(\d+)`)
+var deviceChecksum = lazyregexp.New(`(?i)"checksum"\s*:\s*(\d+)`)
 
 // proposeReadablePart returns a step that writes readable in place of the damaged file. The content is adapted to the node if
 // it is faulty, or if alwaysAdapt is set. The result is nil if that adaptation fails.
@@ -129,4 +129,4 @@ func (p *planner) encodeReadablePart(file string, damaged []byte) (blob []byte, 
 
 // endsInChecksum matches a file that is truncated in its last member, the checksum. The pattern leaves out the first
 // letter, because some files spell the key "checksum" and others "Checksum".
-var endsInChecksum = regexp.MustCompile(`hecksum":\d*$`)
+var endsInChecksum = lazyregexp.New(`hecksum":\d*$`)
