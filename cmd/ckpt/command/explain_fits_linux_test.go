@@ -208,7 +208,7 @@ func TestFitsNotesThatHugePagesMayBeTooNew(t *testing.T) {
 // An API server 1.34 refuses 512 and 3Mi of hugepages-2Mi, and half a GPU. It accepts 0 hugepages, and 1000m of a GPU.
 func TestFitsRefusesPartsOfPagesAndDevices(t *testing.T) {
 	const notWholePages, notWhole = "is in bytes, and must be a multiple of the page size, 2Mi", "must be a whole number"
-	dir, manifest := runningNode(t, func(*fakenode.Node) {}), filepath.Join(t.TempDir(), "pod.yaml")
+	dir := runningNode(t, func(*fakenode.Node) {})
 	for _, c := range []struct{ resource, amount, refusal string }{
 		{"hugepages-2Mi", "512", notWholePages},
 		{"hugepages-2Mi", "3Mi", notWholePages},
@@ -221,11 +221,12 @@ func TestFitsRefusesPartsOfPagesAndDevices(t *testing.T) {
 		{gpuResource, "1000m", ""},
 		{"kubernetes.io/batch-cpu", "500m", ""},
 	} {
-		setContent(t, manifest, "spec: {containers: [{name: c, resources: {limits: {cpu: 1, "+c.resource+": "+c.amount+"}}}]}")
+		manifest := manifestWithSpec(t, `"containers":[{"name":"c","resources":{"limits":{"cpu":"1","`+c.resource+`":"`+c.amount+`"}}}]`)
 		for _, pod := range []string{"cpu=1,memory=1Gi," + c.resource + "=" + c.amount, manifest} {
 			code, out, errs := runCkpt("explain", dir, "--fits", pod)
-			isRefused := code == exitUsage && strings.Contains(errs, c.resource) && strings.Contains(errs, c.refusal)
-			if isRefused != (c.refusal != "") || (code == exitUsage && !isRefused) {
+			isRefused, wantsRefusal := code == exitUsage, c.refusal != ""
+			namesCause := strings.Contains(errs, c.resource) && strings.Contains(errs, c.refusal)
+			if isRefused != wantsRefusal || (isRefused && !namesCause) {
 				t.Errorf("%s=%s in %s: exit code %d, want the refusal %q:\n%s%s", c.resource, c.amount, pod, code, c.refusal, out, errs)
 			}
 		}

@@ -91,29 +91,25 @@ func (o *operator) followAdvice() {
 			return
 		}
 		seen[state], promised, warned = true, said.Simulated, said.warnings
-		oldPolicy, oldMemoryPolicy := o.cpuPolicy(), o.memoryPolicy()
+		oldCPUPolicy, oldMemoryPolicy := o.policyIn(fakenode.CPUFile), o.policyIn(fakenode.MemoryFile)
 		o.takeSteps(said)
 		if strings.Contains(fmt.Sprint(said.Costs), "Talos deletes") && o.Others["sys/fs/cgroup/cgroup.controllers"] == "" {
 			return // the loss was announced, and a node without cgroups cannot show that it is over
 		}
 		o.question = withoutFlag(o.question, "--set") // which the actions have applied
 		o.restartKubelet()
-		if oldPolicy == "none" && o.cpuPolicy() == "static" {
+		if oldCPUPolicy == "none" && o.policyIn(fakenode.CPUFile) == "static" {
 			o.kubeletRuns = false // a real kubelet would pin the running pods, which the fake node cannot do
 		}
-		if oldMemoryPolicy == "None" && o.memoryPolicy() == "Static" && o.hasOneNUMANode() {
+		if oldMemoryPolicy == "None" && o.policyIn(fakenode.MemoryFile) == "Static" && o.hasOneNUMANode() {
 			warned = append(warned, "assignment-missing") // a real kubelet would add entries that the running pods already follow
 		}
 	}
 	o.T.Fatalf("the advice does not come to an end:\n%s", &o.log)
 }
 
-func (o *operator) cpuPolicy() string {
-	return kubelet.Judge(o.Files[fakenode.CPUFile], kubelet.Options{FileName: fakenode.CPUFile}).Policy
-}
-
-func (o *operator) memoryPolicy() string {
-	return kubelet.Judge(o.Files[fakenode.MemoryFile], kubelet.Options{FileName: fakenode.MemoryFile}).Policy
+func (o *operator) policyIn(file string) string {
+	return kubelet.Judge(o.Files[file], kubelet.Options{FileName: file}).Policy
 }
 
 func (o *operator) hasOneNUMANode() bool {

@@ -56,7 +56,7 @@ func TestAdviceWarnsOfAStoppedGPUPod(t *testing.T) {
 		"any restart of the kubelet may reject node-2/device-crashes-2b, which has no running app container")
 }
 
-// Now the kubelet would reject prod/db for its CPUs. After the advice, that pod has the same risk as prod/web.
+// Before the advice, the kubelet would reject prod/db for its CPUs. After the advice, that pod has the same risk as prod/web.
 func TestOneWarningNamesAllStoppedGPUPodsAfterTheAdvice(t *testing.T) {
 	n := newPodNode(t, podNeeds{pinned: true, extended: oneGPU})
 	n.SMT, n.Config["reservedSystemCPUs"] = true, "0-1,4-14"

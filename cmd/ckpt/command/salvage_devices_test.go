@@ -35,12 +35,14 @@ func newTwoDeviceNode(t *testing.T) twoDeviceNode {
 	return n
 }
 
+const wroteDeviceFile = "Done: wrote kubelet_internal_checkpoint"
+
 // repair returns what ckpt fix --allow-loss makes of a damaged device file.
-func (n twoDeviceNode) repair(t *testing.T, damaged string, wantCode int) string {
+func (n twoDeviceNode) repair(t *testing.T, damaged string, wantCode int, wantTexts ...string) string {
 	t.Helper()
 	setContent(t, n.dir+deviceFileOfNode, damaged)
 	setModTime(t, n.dir+deviceFileOfNode, fakenode.LongAgo) // ckpt waits after a recent write
-	says(t, "fix --yes --allow-loss "+n.dir, wantCode)
+	says(t, "fix --yes --allow-loss "+n.dir, wantCode, wantTexts...)
 	if err := os.RemoveAll(n.dir + "/var/lib/kubelet/ckpt-fix.log"); err != nil { // so that no accepted loss carries over
 		t.Fatal(err)
 	}
@@ -50,7 +52,7 @@ func (n twoDeviceNode) repair(t *testing.T, damaged string, wantCode int) string
 // wantSalvage requires a repair that keeps all entries, and no registered devices.
 func (n twoDeviceNode) wantSalvage(t *testing.T, damaged string) {
 	t.Helper()
-	got, _, err := kubelet.ReadDevices([]byte(n.repair(t, damaged, exitGood)))
+	got, _, err := kubelet.ReadDevices([]byte(n.repair(t, damaged, exitGood, wroteDeviceFile)))
 	want := &kubelet.DeviceState{PodDeviceEntries: n.entries, RegisteredDevices: map[string][]string{}}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("the repair of %q differs (-want +got), with the error %v:\n%s", damaged, err, diff)
@@ -72,7 +74,7 @@ func TestDeviceFileOfEveryLength(t *testing.T) {
 	for length := 1; length < len(n.original); length += effort.Every(1) {
 		switch truncated := n.original[:length]; {
 		case strings.Contains(truncated, `"Checksum":`):
-			if got := n.repair(t, truncated, exitGood); got != n.original {
+			if got := n.repair(t, truncated, exitGood, wroteDeviceFile); got != n.original {
 				t.Errorf("the repair of %s is %s, want the original", truncated, got)
 			}
 		case length >= endOfEntries(n.original):
@@ -124,6 +126,14 @@ func TestDeviceFileWithWrongChecksumIsNotEmptied(t *testing.T) {
 	if got := contentOf(t, dir+deviceFileOfNode); got != corrupt {
 		t.Errorf("fix has written %s", got)
 	}
+}
+
+func TestSalvageKeepsAnEmptyResponseOfAPlugin(t *testing.T) {
+	n := newTwoDeviceNode(t)
+	second := regexp.MustCompile(`"AllocResp":"[^"]*"`).ReplaceAllString(n.texts[1], `"AllocResp":""`)
+	text := strings.Replace(n.original, n.texts[1], second, 1)
+	n.entries[1].AllocResp = []byte{}
+	n.wantSalvage(t, text[:endOfEntries(text)])
 }
 
 func TestSalvageOfIndentedDeviceFile(t *testing.T) {
