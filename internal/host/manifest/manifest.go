@@ -103,7 +103,7 @@ func Decode(text []byte) (Manifest, error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields() // a fact that is ignored could change the answer
 	if err := decoder.Decode(&stored); err != nil {
-		// Prefer the old decoder's error, because Go 1.27 quotes the keys of maps. For an unknown field, it has none.
+		// Go 1.27 quotes the keys of maps in a type error, so use the error of the old decoder if it finds one.
 		err = cmp.Or(oldjson.Unmarshal(text, new(storedManifest)), err)
 		return Manifest{}, fmt.Errorf("is damaged, or needs a newer ckpt: %w", err)
 	}

@@ -40,8 +40,8 @@ func (ch routineRiskCheck) find() (all []problem.Problem) {
 	return all
 }
 
-// withRoutineRisk returns found with a warning about the start after the advised steps. If found has a warning with the same
-// cause, the new one replaces it only if it names a further pod.
+// withRoutineRisk returns found with warning added. An answer has one warning for each cause, so warning replaces an earlier
+// one with the same cause. If the earlier warning already names all the pods, found stays as it is.
 func withRoutineRisk(found []problem.Problem, warning problem.Problem) []problem.Problem {
 	known := findFirst(found, func(p problem.Problem) bool { return p.Cause == warning.Cause })
 	isNew := func(pod startup.Holder) bool { return known == nil || !problem.HasPod(known.Pods, pod.Pod) }

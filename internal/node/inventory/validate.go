@@ -38,7 +38,7 @@ func (o *podObject) toValidSpec() (*Spec, error) {
 }
 
 // validate returns an error for a request that is negative, exceeds its limit, or names an unknown resource. It also refuses
-// a request or a limit that does not pass checkIsWhole.
+// partial hugepages and fractions of extended resources.
 func validate(r kubelet.Requirements) error {
 	for _, name := range sorted.Keys(r.Requests) {
 		isStandard := name == "cpu" || name == "memory" || name == "ephemeral-storage" || IsHugePages(name)
