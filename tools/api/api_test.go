@@ -72,23 +72,6 @@ func TestMovedType(t *testing.T) {
 	}
 }
 
-func TestOutputLayerGetsNoNewName(t *testing.T) {
-	const was = source + "\ntype Options struct { Width int }"
-	old, _ := compile(t, was)
-	for _, c := range []struct{ from, to, want string }{
-		{"Width int", "Width, height int", ""},
-		{"Width int", "Width, Height int", "Options.Height: added"},
-		{"func Read", "func Write() {}\nfunc Read", "Write: added"},
-		{"func Read", "func read", "Read: removed"},
-	} {
-		now, _ := compile(t, strings.Replace(was, c.from, c.to, 1))
-		got := strings.Join(outputLayerChanges(old[module+"public"], now[module+"public"]), "\n")
-		if got = strings.TrimPrefix(got, module+"public: "); got != c.want {
-			t.Errorf("%q becomes %q: found %q, want %q", c.from, c.to, got, c.want)
-		}
-	}
-}
-
 func TestUndocumented(t *testing.T) {
 	all, file := compile(t, source)
 	if got := undocumented(all[module+"public"], []*ast.File{file}); len(got) != 1 || !strings.HasSuffix(got[0], " List") {

@@ -10,20 +10,11 @@ import (
 	"golang.org/x/exp/apidiff"
 )
 
-// isOutputLayer reports whether p prints the command's answers. Its names stay and it gets no new ones,
-// but the internal types in its signatures may change: no other program can make values of them.
-func isOutputLayer(p *types.Package) bool {
-	return p.Path() == module+"cmd/ckpt/report" || p.Path() == module+"cmd/ckpt/page"
-}
-
 // breaks returns the changes that can break a program written against old.
 func breaks(old *types.Package, now map[string]*types.Package) []string {
 	current := now[old.Path()]
 	if current == nil {
 		return []string{old.Path() + ": package removed"}
-	}
-	if isOutputLayer(old) {
-		return outputLayerChanges(old, current)
 	}
 	found := incompatible(old, current)
 	var moves []string
@@ -53,18 +44,6 @@ func breaks(old *types.Package, now map[string]*types.Package) []string {
 		return changed && afterMoves.Replace(was) == is
 	})
 	slices.Sort(found)
-	return found
-}
-
-// outputLayerChanges includes additions, as each would be one more name to keep.
-func outputLayerChanges(old, current *types.Package) (found []string) {
-	for _, c := range apidiff.Changes(old, current).Changes {
-		was, _, _ := strings.Cut(c.Message, " to ")
-		isAddition := strings.HasSuffix(c.Message, ": added")
-		if isAddition || (!c.Compatible && !strings.Contains(was, "/internal/")) {
-			found = append(found, old.Path()+": "+c.Message)
-		}
-	}
 	return found
 }
 

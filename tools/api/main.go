@@ -92,7 +92,7 @@ func check(dir string) error {
 	now := map[string]*types.Package{}
 	for _, p := range all {
 		now[p.PkgPath] = p.Types
-		if isPublic(p.Types) && !isOutputLayer(p.Types) {
+		if isPublic(p.Types) {
 			faults = append(faults, undocumented(p.Types, p.Syntax)...)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/report"
 )
 
 // deprecatedCommands returns the hidden commands that keep existing scripts working.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/page"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node"

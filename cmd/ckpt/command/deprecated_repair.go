@@ -9,8 +9,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/page"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/report"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/kubelet/undo"
 	"github.com/kubeckpt/ckpt/internal/text/pipename"

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/report"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/report"
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/sorted"

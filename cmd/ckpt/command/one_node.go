@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/page"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"

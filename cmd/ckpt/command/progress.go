@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/page"
 )
 
 // progress shows the progress of a long run on a terminal. A nil progress shows nothing.

@@ -15,7 +15,7 @@ import (
 var notRun = map[string]string{
 	"go test ./...": "is what runs this test",
 	"bash .ci/run":  "runs this test",
-	"go test ./checkpoint/kubelet ./cmd/ckpt ./cmd/ckpt/command ./cmd/ckpt/report -update": "rewrites goldens",
+	"go test ./checkpoint/kubelet ./cmd/ckpt ./cmd/ckpt/command ./cmd/ckpt/internal/report -update": "rewrites goldens",
 	"go run -C tools ./fuzz -time 1h":                 "takes hours; CI runs the same program",
 	"go run -C tools/release .":                       "takes minutes; CI runs the same program",
 	"go run -C tools ./changes -w 1.37.2 1.38.0-rc.0": "needs the network, and writes into the checkout",

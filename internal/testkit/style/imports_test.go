@@ -23,7 +23,7 @@ var pure = []string{
 	"checksum", "migrate", "internal/collections", "internal/quantity", "internal/recent", "internal/sorted", "internal/text",
 	"internal/state", "internal/kubelet", "checkpoint/kubelet", "internal/node", "internal/judgement",
 	"internal/host/launch", "internal/host/shell", "internal/host/sniff", "internal/host/systemd",
-	"cmd/ckpt/page", "cmd/ckpt/report", "cmd/ckpt/internal/output", "cmd/ckpt/internal/fileanswer",
+	"cmd/ckpt/internal/page", "cmd/ckpt/internal/report", "cmd/ckpt/internal/output", "cmd/ckpt/internal/fileanswer",
 }
 
 var machineAccess = []string{"os", "syscall", "path/filepath", "golang.org/x/sys"}
@@ -126,11 +126,11 @@ func TestRulesRefuse(t *testing.T) {
 		{"checkpoint/kubelet", "/filestore"},
 		{"checkpoint/kubelet", "github.com/spf13/afero"},
 		{"checkpoint/kubelet", "/internal/host/input"},
-		{"cmd/ckpt/report", "/checkpoint"},
+		{"cmd/ckpt/internal/report", "/checkpoint"},
 		{"cmd/ckpt/command", "net/http"},
 		{"cmd/ckpt/command", "/internal/testkit/faultfs"},
 		{"filestore", "/checksum"},
-		{"internal/host/containerd", "/cmd/ckpt/report"},
+		{"internal/host/containerd", "/cmd/ckpt/internal/report"},
 		{"internal/loose", "fmt"},
 		{"internal/node/assess", "/internal/host"},
 		{"internal/node/assess", "os"},
