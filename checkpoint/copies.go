@@ -37,7 +37,7 @@ func (s *State[T]) keepCopy(ctx context.Context, file []byte) (string, error) {
 	var copies []string
 	var last uint64
 	for _, key := range keys {
-		// An earlier release named its copies by their CRC. Those numbers exceed 24 bits, so such copies are never deleted.
+		// The copies of a State 1 file can be named by their CRC. Those numbers exceed 24 bits, so such copies are never deleted.
 		digits, ok := strings.CutPrefix(key, s.key+".old-")
 		if n, err := strconv.ParseUint(digits, 16, 24); ok && err == nil {
 			copies = append(copies, key)

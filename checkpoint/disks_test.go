@@ -67,7 +67,6 @@ func TestCopyOnWriteFs(t *testing.T) {
 	fixtures := t.TempDir()
 	path := filepath.Join(fixtures, "claims")
 	must(t, open(t, path, quietV2).Update(t.Context(), prepare("a", claimV2{})))
-	must(t, os.WriteFile(filepath.Join(fixtures, ".ckpt.lock"), nil, 0o600))
 	fixture := readFile(t, path)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()

@@ -18,8 +18,6 @@
 // [NewCheckpointManager] replaces k8s.io/kubernetes/pkg/kubelet/checkpointmanager. A program that uses that package can change the
 // import path and keep its files.
 //
-// The deprecated names exist so that older programs still compile. New code needs none of them.
-//
 // # What a State promises
 //
 // When Update returns nil, the value survives a power cut. After a crash at any moment, the file contains either the complete old

@@ -36,11 +36,6 @@ type Event struct {
 	Err  error    // what is wrong with a damaged file
 	Copy string   // the path of a copy of the file before the loss; empty until an Update replaces the file
 	Lost []string // the JSON members that are lost, such as "v2.claims.a.node"
-
-	// Key is the name of the file in its store.
-	//
-	// Deprecated: Use Path.
-	Key string
 }
 
 // String returns a line for a log.

@@ -346,7 +346,7 @@ func (s *State[T]) report(c content) {
 		return
 	}
 	for _, e := range c.events {
-		e.Path, e.Key = s.store.Path(s.key), s.key
+		e.Path = s.store.Path(s.key)
 		s.options.Observe(e)
 	}
 }

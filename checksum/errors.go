@@ -47,8 +47,6 @@ const (
 	UnorderedKeys  Reason = "unordered-keys"  // a map with keys that sort alike
 	UnexportedKeys Reason = "unexported-keys" // a map with composite keys in an unexported field
 	RenamedInside  Reason = "renamed-inside"  // a renamed type in a key, or in a function or channel type
-
-	EmptyPointer Reason = "empty-pointer" // no error has it: such values are summed
 )
 
 // UnsoundError is returned by [Sum] and [Dump] if a part of a value has no reproducible text. Change the type or the value of

@@ -38,7 +38,7 @@ func (s *Store) DeleteContext(ctx context.Context, key string) (err error) {
 	defer func() { err = wrapInOpError(err, "delete", key) }()
 	unlock, err := s.lockKey(ctx, key)
 	if cannotCreate(err) && s.isMissing(s.helperPath(key, "lck")) {
-		return s.deleteWithoutLockFile(ctx, key, err)
+		return s.removeWithoutLockFile(key, err)
 	}
 	if err != nil {
 		return err
@@ -87,32 +87,22 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 	return wrapInOpError(err, "update", key)
 }
 
-// lockKey takes the locks that a change of key needs.
+// lockKey takes the lock that a change of key needs.
 func (s *Store) lockKey(ctx context.Context, key string) (unlock func(), err error) {
-	ctx, cancel := withPatience(ctx)
-	defer cancel()
 	_, optional := s.id.(storemark.HasOptionalLocks)
 	createsLockFile := false
 	if optional {
 		_, err := s.fs.Stat(s.helperPath(key, "lck"))
 		createsLockFile = errors.Is(err, fs.ErrNotExist)
 	}
-	unlockKey, err := s.Lock(ctx, key)
+	unlock, err = s.Lock(ctx, key)
 	if optional && errors.Is(err, errNoLocks) {
 		if createsLockFile { // only a store that promises no exclusion may remove a file that it has not locked
 			_ = s.fs.Remove(s.helperPath(key, "lck"))
 		}
 		return func() {}, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	unlockDir, err := s.lockDirectory(ctx)
-	if err != nil {
-		unlockKey()
-		return nil, err
-	}
-	return func() { unlockDir(); unlockKey() }, nil
+	return unlock, err
 }
 
 // attributesToKeep returns the mode and owner that the replacement of key's file should have. It returns nil if the defaults for a

@@ -55,7 +55,7 @@ func TestErrorTypes(t *testing.T) {
 	unlock, err := s.Lock(t.Context(), "locked")
 	must(err)
 	defer unlock()
-	for wait := time.Millisecond; !errors.Is(err, ErrLocked) && wait < s.LockTimeout(); wait *= 2 { // a short one can end before the call
+	for wait := time.Millisecond; !errors.Is(err, ErrLocked) && wait < DefaultLockTimeout; wait *= 2 { // a short one can end before the call
 		ctx, cancel := context.WithTimeout(t.Context(), wait)
 		err = s.DeleteContext(ctx, "locked")
 		cancel()

@@ -93,9 +93,6 @@ func TestFaultsOfLocksAndOwners(t *testing.T) {
 		{"open .k.lck", syscall.EMFILE, 1, true},
 		{"lock .k.lck", syscall.EBADF, 1, true},
 		{"stat .k.lck", syscall.EIO, 1, false},
-		{"open .ckpt.lock", syscall.EIO, 1, true},
-		{"open .ckpt.lock", syscall.EACCES, 1, false},
-		{"lock .ckpt.lock", syscall.EBADF, 1, true},
 		{"open k", syscall.ENOENT, 1, false},
 		{"chown .k.tmp", syscall.EDQUOT, 1, true},
 		{"chown .k.tmp", syscall.EPERM, 2, false},
@@ -103,7 +100,6 @@ func TestFaultsOfLocksAndOwners(t *testing.T) {
 		disk := &flakyOS{call: c.call, err: c.err}
 		s, err := filestore.Open(disk, t.TempDir())
 		must(t, err)
-		must(t, os.WriteFile(s.Path(".ckpt.lock"), nil, 0o600))
 		must(t, s.Write("k", []byte("old")))
 		disk.times = c.times
 		value, want := "new", error(nil)

@@ -1,8 +1,6 @@
 package filestore_test
 
 import (
-	"context"
-	"errors"
 	"os"
 	"runtime"
 	"syscall"
@@ -11,32 +9,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/filestore"
 )
-
-// The first release takes an open file description lock on all of .ckpt.lock.
-func TestLockOfFirstRelease(t *testing.T) {
-	s := open(t, t.TempDir())
-	f, err := os.Create(s.Path(".ckpt.lock"))
-	must(t, err)
-	defer f.Close()
-	lock := func(kind int16) error { return syscall.FcntlFlock(f.Fd(), 37, &syscall.Flock_t{Type: kind}) }
-	for _, kind := range []int16{syscall.F_RDLCK, syscall.F_WRLCK} {
-		must(t, s.Update(t.Context(), "k", func([]byte) ([]byte, error) {
-			if lock(kind) == nil {
-				t.Errorf("lock %d was granted during an update", kind)
-			}
-			return []byte("kept"), s.Write("other", nil)
-		}))
-		must(t, lock(kind))
-		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
-		err := s.Update(ctx, "k", func([]byte) ([]byte, error) { return nil, nil })
-		cancel()
-		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("Update under lock %d: %v", kind, err)
-		}
-		wantValue(t, s, "k", "kept")
-		must(t, lock(syscall.F_UNLCK))
-	}
-}
 
 func TestWaiterGoesFirst(t *testing.T) {
 	dir := t.TempDir()

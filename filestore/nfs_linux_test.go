@@ -86,7 +86,7 @@ func TestLockFileOfAnotherUser(t *testing.T) {
 	for _, nfs := range []bool{false, true} {
 		s, err := filestore.Open(sharedOS{nfs: nfs, foreign: ".k.lck"}, t.TempDir())
 		must(t, err)
-		held, err := os.OpenFile(s.Path(".k.lck"), os.O_RDONLY|os.O_CREATE, 0o644) // as earlier releases open it
+		held, err := os.OpenFile(s.Path(".k.lck"), os.O_RDONLY|os.O_CREATE, 0o644)
 		must(t, err)
 		must(t, syscall.Flock(int(held.Fd()), syscall.LOCK_EX))
 

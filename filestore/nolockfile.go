@@ -46,7 +46,7 @@ func (s *Store) updateWithoutLockFile(ctx context.Context, key string, change fu
 	case err == nil:
 		err = noLockFile
 	case isRemovalRequest(err):
-		err = s.removeIfUnchanged(ctx, key, old, noLockFile)
+		err = s.removeIfUnchanged(key, old, noLockFile)
 	case err == ErrUnchanged:
 		err = s.keepWithoutLockFile(key, old, noLockFile)
 	default:
@@ -104,7 +104,7 @@ func (s *Store) keepWithoutLockFile(key string, old []byte, noLockFile error) er
 }
 
 // removeIfUnchanged removes key, unless another process has locked or written it since old was read.
-func (s *Store) removeIfUnchanged(ctx context.Context, key string, old []byte, noLockFile error) error {
+func (s *Store) removeIfUnchanged(key string, old []byte, noLockFile error) error {
 	if old == nil {
 		// There is nothing to remove, but an earlier removal may not be durable yet.
 		if s.syncFailed.Load() {
@@ -112,13 +112,6 @@ func (s *Store) removeIfUnchanged(ctx context.Context, key string, old []byte, n
 		}
 		return s.syncDirOf(key)
 	}
-	ctx, cancel := withPatience(ctx)
-	defer cancel()
-	unlockDir, err := s.lockDirectory(ctx)
-	if err != nil {
-		return err
-	}
-	defer unlockDir()
 	// The lock file is checked first, because a writer removes it only after it has written the key.
 	if !s.isMissing(s.helperPath(key, "lck")) {
 		return noLockFile
@@ -136,18 +129,6 @@ func (s *Store) removeIfUnchanged(ctx context.Context, key string, old []byte, n
 // syncDirOf syncs the directory without changing it.
 func (s *Store) syncDirOf(key string) error {
 	return s.durably(key, func(string, string) error { return nil })
-}
-
-// deleteWithoutLockFile is Delete for a directory in which no lock file can be created.
-func (s *Store) deleteWithoutLockFile(ctx context.Context, key string, noLockFile error) error {
-	ctx, cancel := withPatience(ctx)
-	defer cancel()
-	unlockDir, err := s.lockDirectory(ctx)
-	if err != nil {
-		return err
-	}
-	defer unlockDir()
-	return s.removeWithoutLockFile(key, noLockFile)
 }
 
 // removeWithoutLockFile removes a key that was not locked a moment ago. A concurrent Update may take the lock now, read the value

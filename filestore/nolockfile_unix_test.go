@@ -107,21 +107,19 @@ func TestRemovalWithoutALockFileAfterAFailedSync(t *testing.T) {
 	must(t, requestRemoval(t.Context(), s, func() {}))
 }
 
-// The removal cannot rule out another writer if it cannot lock the directory, or read the value again.
+// The removal cannot rule out another writer if it cannot read the value again.
 func TestRemovalWithoutALockFileKeepsTheValueAfterAFault(t *testing.T) {
-	for _, call := range []string{"open .ckpt.lock", "open k"} {
-		disk := &flakyOS{full: true, call: call, err: syscall.EIO}
-		s, err := filestore.Open(disk, t.TempDir())
-		must(t, err)
-		must(t, os.WriteFile(s.Path("k"), []byte("old"), 0o600))
-		err = requestRemoval(t.Context(), s, func() { disk.times = 1 })
-		if !errors.Is(err, syscall.EIO) || errors.Is(err, filestore.ErrUncertain) {
-			t.Errorf("%s fails: got %v, want a certain failure with EIO", call, err)
-		}
-		wantValue(t, s, "k", "old")
-		must(t, requestRemoval(t.Context(), s, func() {}))
-		wantNoValue(t, s, "k")
+	disk := &flakyOS{full: true, call: "open k", err: syscall.EIO}
+	s, err := filestore.Open(disk, t.TempDir())
+	must(t, err)
+	must(t, os.WriteFile(s.Path("k"), []byte("old"), 0o600))
+	err = requestRemoval(t.Context(), s, func() { disk.times = 1 })
+	if !errors.Is(err, syscall.EIO) || errors.Is(err, filestore.ErrUncertain) {
+		t.Errorf("got %v, want a certain failure with EIO", err)
 	}
+	wantValue(t, s, "k", "old")
+	must(t, requestRemoval(t.Context(), s, func() {}))
+	wantNoValue(t, s, "k")
 }
 
 // Delete finds no inode for its lock file. Then inodes become free, and another process starts to write the key.

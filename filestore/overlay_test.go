@@ -3,7 +3,6 @@ package filestore_test
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,7 +17,6 @@ import (
 func TestFaultsOfAnOverlay(t *testing.T) {
 	base := open(t, t.TempDir())
 	must(t, base.Write("k", []byte("old")))
-	must(t, os.WriteFile(base.Path(".ckpt.lock"), nil, 0o600))
 	before := contents{"k": "old"}
 	for _, change := range []step{put("k", "new"), put("n", "new"), keep("k"), del("k"), del("n")} {
 		for n, fired := 1, true; fired; n++ {

@@ -204,16 +204,6 @@ func TestUpdateOnAFullDiskAfterAFault(t *testing.T) {
 	}
 }
 
-func TestDeleteOnAFullDiskNeedsTheDirectoryLock(t *testing.T) {
-	s, err := filestore.Open(&flakyOS{full: true, call: "open .ckpt.lock", err: syscall.EIO, times: 1}, t.TempDir())
-	must(t, err)
-	must(t, os.WriteFile(s.Path("k"), []byte("old"), 0o600))
-	if err := s.Delete("k"); !errors.Is(err, syscall.EIO) {
-		t.Errorf("Delete returned %v, want EIO", err)
-	}
-	wantValue(t, s, "k", "old")
-}
-
 // openHookOS calls a function before it opens the value of k.
 type openHookOS struct {
 	flakyOS
