@@ -18,15 +18,6 @@ type DiagnoseOptions struct {
 	// Hints are the names of pods and containers in the node's other files. Diagnose needs them to name a removed
 	// entry.
 	Hints Hints
-	// Deep tries every CPU range and amount even in a large file. That is slow, and more
-	// likely to find a match by chance.
-	//
-	// Deprecated: Diagnose does so by itself where a match means something.
-	Deep bool
-	// Progress is called with the name of each stage of the search before it starts.
-	//
-	// Deprecated: Limit the search with the context.
-	Progress func(stage string)
 }
 
 // Explanation is one thing that may have happened to a file. Each was checked:
@@ -112,7 +103,7 @@ func Diagnose(ctx context.Context, blob []byte, o DiagnoseOptions) []Explanation
 			all = append(all, kindNamed(DRA)) // only the embedded JSON distinguishes these two kinds
 		}
 	}
-	found := diagnosis.Explain(ctx, all, blob, o.Hints, diagnosis.Options{Deep: o.Deep, Progress: o.Progress})
+	found := diagnosis.Explain(ctx, all, blob, o.Hints)
 	if v.State == StateUnsigned { // no checksum says that anything is wrong
 		found = slices.DeleteFunc(found, func(x Explanation) bool { return x.Confidence == Possible })
 	}

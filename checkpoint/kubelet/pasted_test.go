@@ -48,8 +48,8 @@ func TestPasted(t *testing.T) {
 			{strings.ReplaceAll(pretty, "\n", "\x1b[0m\n\x1b[1;34m"), "colour"},
 			{"\ufeff" + file, "byte order mark"},
 			{asUTF16("\ufeffPS> cat state\r\n"+wrapLines(file, 80, "\r\n"), binary.LittleEndian), "UTF-16"},
-			{asUTF16(file, binary.LittleEndian), "UTF-16"},
-			{asUTF16(file, binary.BigEndian), "UTF-16"},
+			{asUTF16("\ufeff"+file, binary.LittleEndian), "UTF-16"},
+			{asUTF16("\ufeff"+file, binary.BigEndian), "UTF-16"},
 			{file + "\n" + file, "2 times"},
 		} {
 			v := Judge([]byte(c.text), Options{})

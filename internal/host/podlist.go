@@ -130,10 +130,10 @@ func parsePods(src io.Reader, specLimit int) (*podList, error) {
 		return nil, errors.New("the input is empty; check whether kubectl printed an error")
 	case yamlStart.Match(head):
 		return list, parseYAMLPods(text, skipped, p.addPod)
-	case jsonStart.Match(head):
+	case jsonStart.Match(head) && !charset.Detect(head).IsUTF16():
 		return list, p.parseJSON(text)
 	}
-	return nil, fmt.Errorf("not the output of kubectl get pods -o json: line %d is neither JSON nor YAML", skipped+1)
+	return nil, charset.Cause(head, fmt.Errorf("not the output of kubectl get pods -o json: line %d is neither JSON nor YAML", skipped+1))
 }
 
 // These match the start of a line.

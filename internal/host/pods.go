@@ -103,8 +103,9 @@ func ParseContainers(blob []byte, pods map[string]node.Pod) (map[string]kubelet.
 			Labels map[string]string `json:"labels"`
 		} `json:"containers"`
 	}
-	if err := oldjson.Unmarshal(charset.Decode(blob), &list); err != nil {
-		return nil, fmt.Errorf("not the output of crictl ps -o json: %w", err)
+	text := charset.Decode(blob)
+	if err := oldjson.Unmarshal(text, &list); err != nil {
+		return nil, charset.Cause(text, fmt.Errorf("not the output of crictl ps -o json: %w", err))
 	}
 	if list.Containers == nil {
 		return nil, errors.New(`not the output of crictl ps -o json, because the list "containers" is missing`)

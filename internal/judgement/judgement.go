@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
+	"github.com/kubeckpt/ckpt/internal/text/charset"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -33,12 +34,14 @@ type File struct {
 	Details
 }
 
-// Details is the part of a judgement for which the released type report.File has no fields of its own.
+// Details says what else was seen in a file, and how it can be repaired.
 type Details struct {
 	// Excerpt is the text around a JSON syntax error.
 	Excerpt secret.Excerpt
 	// IsPlainText is set for text that is not JSON, and is no known kind of file.
 	IsPlainText bool
+	// IsUTF16 is set for text in UTF-16, which no kubelet decodes.
+	IsUTF16 bool
 	// NeedsSearch is set if the judgement may lack a cause or a repair, because the question had no Search.
 	NeedsSearch bool
 	// Fix is what ckpt fix FILE does, and Reseal what it does with --reseal. A change either has steps that lead to a good
@@ -60,6 +63,7 @@ func Of(blob []byte, q Question) File {
 	recogniseMistake(v, q.Name, blob)
 	f.recogniseOtherPrograms(blob, q)
 	f.IsPlainText = !f.isRecognised() && isPlainText(blob)
+	f.IsUTF16 = charset.Detect(blob).IsUTF16()
 	if v.Content == nil && !f.isOfOtherProgram() {
 		f.findEmbedded(blob, q)
 	}

@@ -27,11 +27,11 @@ func (f *File) planRepairs(blob []byte, q Question) {
 	f.Fix = f.complete(restored, q)
 
 	if f.Verdict.Kind == kubelet.Unknown {
-		f.Reseal = remedy.Refused(f.refusal())
+		f.Reseal = remedy.Change{Refusal: f.refusal()}
 		return
 	}
 	if refusal := resealed.Reseal(q.OnNode); refusal != nil {
-		f.Reseal = remedy.Refused(refusal)
+		f.Reseal = remedy.Change{Refusal: refusal}
 		return
 	}
 	f.Reseal = f.complete(resealed, q)
@@ -53,17 +53,17 @@ func (f *File) complete(file *remedy.SingleFile, q Question) remedy.Change {
 			if !q.OnNode { // a node gives its own advice
 				preferGates(refusal, result.Verdict.Kubelets, file.Steps != nil)
 			}
-			return remedy.Refused(refusal)
+			return remedy.Change{Refusal: refusal}
 		}
 		result = judgeResult()
 	}
 	refusal := result.refusal()
 	switch {
 	case file.Steps == nil:
-		return remedy.Refused(refusal)
+		return remedy.Change{Refusal: refusal}
 	case refusal != nil:
 		refusal.Condition = "left as it is, because it would still be bad after the fix"
-		return remedy.Refused(refusal)
+		return remedy.Change{Refusal: refusal}
 	}
 	return file.Change
 }

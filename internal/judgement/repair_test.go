@@ -109,12 +109,12 @@ func TestResealWithPodList(t *testing.T) {
 	withOnePod := regexp.MustCompile(`34d71b70.*922acc1f`).ReplaceAll(original, []byte("922acc1f"))
 	reseal := Of(withOnePod, q).Reseal
 	if reseal.Steps == nil {
-		t.Fatalf("the removal of a pod is refused: %+v", remedy.RefusalOf(reseal))
+		t.Fatalf("the removal of a pod is refused: %+v", reseal.Refusal)
 	}
 	if pods := Of(reseal.New, q).Verdict.Kubelets[0].State().(*kubelet.AllocatedState).Pods; len(pods) != 1 {
 		t.Errorf("kubelet 1.38 reads %d pods, want 1", len(pods))
 	}
-	if reseal := Of(replacing("500m", "400m")(original), q).Reseal; remedy.RefusalOf(reseal) == nil {
+	if reseal := Of(replacing("500m", "400m")(original), q).Reseal; reseal.Refusal == nil {
 		t.Errorf("a changed request is resealed, although podList has the old one")
 	}
 }

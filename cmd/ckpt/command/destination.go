@@ -20,8 +20,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
-// destination holds the flags that say where migrate writes its result, and how it reports that. The deprecated repair
-// and adopt share them.
+// destination holds the flags that say where migrate writes its result, and how it reports that.
 type destination struct {
 	console
 	out                   string // the path of --output, or stdoutPath
@@ -30,18 +29,12 @@ type destination struct {
 
 func (o *destination) addFlags(cmd *cobra.Command) {
 	o.addColorFlag(cmd)
+	showSecretsFlag(cmd, &o.showSecrets)
 	f := cmd.Flags()
+	f.StringVarP(&o.out, "output", "o", "", "write the result to `FILE`; - for standard output")
 	f.BoolVar(&o.inPlace, "in-place", false, "replace files, and keep the old ones as FILE.ckpt-backup-TIME")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would change, but write nothing")
 	f.BoolVar(&o.json, "json", false, "print the answer as JSON")
-}
-
-// addFileFlags defines the flags of a command that rewrites the file at a PATH: --in-place, --dry-run,
-// --json, --no-color, --show-secrets and --output.
-func (o *destination) addFileFlags(cmd *cobra.Command) {
-	o.addFlags(cmd)
-	showSecretsFlag(cmd, &o.showSecrets)
-	cmd.Flags().StringVarP(&o.out, "output", "o", "", "write the result to `FILE`; - for standard output")
 }
 
 // stdoutPath is the value of --output that stands for standard output.
@@ -116,7 +109,7 @@ func fileDescriptorName(path string) string {
 	return ""
 }
 
-// writeFiles writes the results of a command. With --in-place, it replaces each of the files, whose paths are below root.
+// writeFiles writes the migrated files. With --in-place, it replaces each of the files, whose paths are below root.
 // Otherwise there is at most one file, and it goes to --output, which may be standard output, a kubelet's state file or any
 // other file. The elements of files are updated to say what was written and backed up.
 //
@@ -156,12 +149,9 @@ func (o *destination) writeFiles(cmd *cobra.Command, root string, files []rewrit
 	return rewrite.WriteOutput(file, o.dryRun)
 }
 
-// summary is the report of migrate, repair or adopt. Scripts depend on its JSON fields.
-type summary interface{ writeText(*page.Page) }
-
 // printSummary prints s as text or JSON, on standard error if the resulting file went to standard output. It returns an
 // error that ends the command with the exit code, and with cause as its message if that is not nil.
-func (o *destination) printSummary(cmd *cobra.Command, s summary, code exitCode, cause error) (err error) {
+func (o *destination) printSummary(cmd *cobra.Command, s *migrateSummary, code exitCode, cause error) (err error) {
 	w := cmd.OutOrStdout()
 	if o.out == stdoutPath && !o.dryRun {
 		w = cmd.ErrOrStderr()

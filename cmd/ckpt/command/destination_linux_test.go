@@ -9,14 +9,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
-// migrate, repair and adopt write only while the kubelet is down, and never stop or start it.
+// migrate writes only while the kubelet is down, and never stops or starts it.
 func TestWriteBesideKubelet(t *testing.T) {
 	const file = dir + "cpu_manager_state"
 	for _, line := range effort.Few(1, []string{
-		"repair --in-place " + file,
 		"migrate --kubelet 1.37 --in-place " + dir,
 		"migrate --kubelet 1.37 -o " + file + " copy",
-		"adopt --kubelet 1.36 --in-place --root host --machine grown",
 	}) {
 		for state, want := range map[string]int{"listens": exitUndecided, "listens, file is a link": exitUndecided,
 			"active running": exitUndecided, "activating auto-restart": exitUndecided, "failed failed": exitGood} {
@@ -29,10 +27,7 @@ func TestWriteBesideKubelet(t *testing.T) {
 				}
 				good := []byte(brokenNode(t))
 				check(os.WriteFile("copy", good, 0o600))
-				check(os.WriteFile("grown", []byte(`{"coresPerNuma": 18, "memoryPerNuma": [33554432000]}`), 0o600))
-				if !strings.HasPrefix(line, "repair") {
-					check(os.WriteFile(file, good, 0o600))
-				}
+				check(os.WriteFile(file, good, 0o600))
 				if strings.HasSuffix(state, "link") {
 					check(os.Rename(file, "host/var/lib/moved"))
 					check(os.Symlink("../moved", file))

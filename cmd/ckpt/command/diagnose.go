@@ -5,8 +5,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/judgement"
@@ -16,38 +14,18 @@ import (
 // few seconds. The default is far above that, so that verify and fix agree on a busy machine too.
 func (o *console) patience() time.Duration { return cmp.Or(o.env.Patience, time.Minute) }
 
-// diagnosisFlags control the search for the cause of a file's damage.
-type diagnosisFlags struct {
-	with string // --with: the directory with the node's other state files
-	deep bool   // the deprecated --deep: try more kinds of damage, and search for longer
-}
-
-func (o *diagnosisFlags) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.with, "with", "", "use the other state files in the kubelet's `DIR` to identify pods in a damaged file")
-}
-
-// newSearch returns the search for damage that the flags ask for. limit is the time for each file, except with --deep.
-// With --with, r reads the node's other state files, which help the search to recognise pods.
-func (o *diagnosisFlags) newSearch(cmd *cobra.Command, limit time.Duration, r *input.Reader) (judgement.Search, error) {
-	var otherFiles []any
-	if o.with != "" {
-		for item := range r.Expand([]string{o.with}) {
-			c, err := item.Load(nil)
-			if err != nil {
-				return nil, asUndecided(err)
-			}
-			otherFiles = append(otherFiles, kubelet.Judge(c.Bytes, kubelet.Options{FileName: item.Name}).Content)
+// hintsFrom returns the names of the pods and containers in the state files of dir. They help the search for damage to
+// recognise pods.
+func hintsFrom(r *input.Reader, dir string) (kubelet.Hints, error) {
+	var contents []any
+	for item := range r.Expand([]string{dir}) {
+		c, err := item.Load(nil)
+		if err != nil {
+			return kubelet.Hints{}, err
 		}
+		contents = append(contents, kubelet.Judge(c.Bytes, kubelet.Options{FileName: item.Name}).Content)
 	}
-	hints := kubelet.HintsOf(otherFiles...)
-	if !o.deep {
-		return searchWithin(cmd.Context(), limit, hints), nil
-	}
-	return func(blob []byte, opts kubelet.Options) []kubelet.Explanation {
-		search := kubelet.DiagnoseOptions{Options: opts, Hints: hints}
-		enableDeepSearch(cmd, &search)
-		return kubelet.Diagnose(cmd.Context(), blob, search)
-	}, nil
+	return kubelet.HintsOf(contents...), nil
 }
 
 // searchWithin returns a search for damage that takes at most limit for each file.

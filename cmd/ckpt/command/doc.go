@@ -4,7 +4,7 @@
 // # What is promised
 //
 //   - fix asks before it changes a node's state files, unless it has --yes or
-//     --boot. migrate and the deprecated repair and adopt write when their flags say so.
+//     --boot. migrate writes when its flags say so.
 //     The only other writes are the archive of collect and the file of verify --write.
 //   - Data goes to Env.Stdout, commentary to Env.Stderr. Nothing that came from
 //     a file or a file name reaches either with its control characters intact.

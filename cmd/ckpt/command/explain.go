@@ -24,10 +24,10 @@ import (
 
 // explainOptions are the flags of ckpt explain.
 type explainOptions struct {
-	verifyOptions // explain starts with the answer of verify
-	diagnosisFlags
-	who  report.Who
-	fits string
+	verifyOptions        // explain starts with the answer of verify
+	with          string // --with: the directory with the node's other state files
+	who           report.Who
+	fits          string
 }
 
 func newExplain(env Env) *cobra.Command {
@@ -59,9 +59,8 @@ A log gives exit code 0 only if a node was checked too.`,
 		RunE: o.run,
 	}
 	o.verifyOptions.addFlags(cmd)
-	o.diagnosisFlags.addFlags(cmd)
-	o.addDeprecatedFlags(cmd)
 	f := cmd.Flags()
+	f.StringVar(&o.with, "with", "", "use the other state files in the kubelet's `DIR` to identify pods in a damaged file")
 	f.IntVar(&o.who.CPU, "cpu", -1, "show only which pod has CPU `N`")
 	f.IntVar(&o.who.NUMA, "numa", -1, "show only NUMA node `N`")
 	f.StringVar(&o.who.Pod, "pod", "", "show only this `POD`, given as [NAMESPACE/]NAME or UID")
@@ -198,10 +197,14 @@ func (o *explainOptions) explainFiles(cmd *cobra.Command, found host.SingleFiles
 	if err != nil {
 		return err
 	}
-	search, err := o.newSearch(cmd, o.patience(), reader)
-	if err != nil {
-		return err
+	var hints kubelet.Hints
+	if o.with != "" {
+		hints, err = hintsFrom(reader, o.with)
+		if err != nil {
+			return asUndecided(err)
+		}
 	}
+	search := searchWithin(cmd.Context(), o.patience(), hints)
 	show := o.fileOptions(cmd, question)
 	show.Content = true
 

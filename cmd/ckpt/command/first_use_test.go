@@ -44,19 +44,6 @@ func TestDumpSaysWhetherADifferenceIsNormal(t *testing.T) {
 	}
 }
 
-func TestRepairWithoutFlagsPointsToFix(t *testing.T) {
-	const file = examplesDir + "corrupt/memory_manager_state"
-	code, _, errs := runCkpt("repair", file)
-	if code != exitUsage || !strings.HasSuffix(errs, "run: ckpt fix "+file+"\n") {
-		t.Errorf("exit code %d: %s", code, errs)
-	}
-	// A plain ckpt fix would undo the edit that --reseal is meant to keep.
-	code, _, errs = runCkpt("repair", "--reseal", file)
-	if code != exitUsage || strings.Contains(errs, "run: ckpt fix") {
-		t.Errorf("exit code %d with --reseal: %s", code, errs)
-	}
-}
-
 func TestOutcomeIsNearTheTopOfJSON(t *testing.T) {
 	const topLines = 5
 	for _, command := range []string{"verify", "explain"} {

@@ -110,8 +110,8 @@ func (o *fixOptions) chooseChange(nodes *fileNodes, q judgement.Question) (repai
 		}
 	}
 	judged := judgement.Of(blob, q)
-	if judged.Verdict.Kind == kubelet.Unknown && remedy.RefusalOf(judged.Fix) != nil && isLogWithoutStateFile(q.Name, blob, false /* anyText */) {
-		change := remedy.Refused(&remedy.Refusal{Condition: fileanswer.LogInsteadOfFile})
+	if judged.Verdict.Kind == kubelet.Unknown && judged.Fix.Refusal != nil && isLogWithoutStateFile(q.Name, blob, false /* anyText */) {
+		change := remedy.Change{Refusal: &remedy.Refusal{Condition: fileanswer.LogInsteadOfFile}}
 		change.File = q.Name
 		return repair.NamedFile{Change: change, Foreign: true}, nil
 	}
@@ -120,16 +120,16 @@ func (o *fixOptions) chooseChange(nodes *fileNodes, q judgement.Question) (repai
 		change = judged.Reseal
 	}
 	mayKeepEdit := !o.reseal && judged.HasEditToKeep()
-	if refusal := remedy.RefusalOf(change); refusal != nil && mayKeepEdit && !onNode { // a node gives its own advice
+	if refusal := change.Refusal; refusal != nil && mayKeepEdit && !onNode { // a node gives its own advice
 		refusal.Alternative = remedy.ToKeepEdit + "ckpt fix --reseal" + rerunArgs(nodes.cmd, []string{q.Name})
 	}
 	if !onNode && judged.Verdict.Kind != kubelet.Unknown {
-		change = remedy.WithoutNode(change)
+		change.LacksNode = true
 	}
 	if change.Steps != nil {
 		blob = change.New
 	}
-	change = remedy.WithNote(change, o.noteOnKeptFormat(blob, q))
+	change.Note = o.noteOnKeptFormat(blob, q)
 	change.File = q.Name
 	unchecked := finding.First(judged.Verdict.Findings, finding.NeedsNode)
 	if unchecked != nil {

@@ -61,9 +61,9 @@ func TestEveryCommandRefusesUnreadableKubeletFlags(t *testing.T) {
 	}
 	for command, want := range map[string]int{
 		"verify --root host --write out": exitUsage, "verify loose": exitUsage, "explain loose": exitUsage,
-		"explain --root host --show-secrets": exitUsage, "collect --root host out": exitUsage, "preflight --root host": exitUsage,
-		"adopt --root host --in-place --kubelet 1.37": exitUsage, "fix --root host --yes --kubelet 1.37": exitUsage,
-		"fix --root host --undo": exitUsage, "fix --root host --boot --kubelet 1.37": exitGood,
+		"explain --root host --show-secrets": exitUsage, "collect --root host out": exitUsage,
+		"fix --root host --yes --kubelet 1.37": exitUsage,
+		"fix --root host --undo":               exitUsage, "fix --root host --boot --kubelet 1.37": exitGood,
 	} {
 		for _, value := range []string{"/etc/default/kubelet", marker, headerWithSecret + ",--cpu-manager-policy=static"} {
 			code, out, errs := runCkpt(append(strings.Fields(command), "--kubelet-flags", value)...)

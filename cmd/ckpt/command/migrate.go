@@ -69,7 +69,7 @@ a write: the loss has made the file inconsistent, so the kubelet may not start.`
 		Args: onePath,
 		RunE: o.run,
 	}
-	o.addFileFlags(cmd)
+	o.destination.addFlags(cmd)
 	o.fileFlags.addFlags(cmd)
 	f := cmd.Flags()
 	f.StringVar(&o.to.Release, "kubelet", "", "write the file as this kubelet `RELEASE` does, such as 1.37")

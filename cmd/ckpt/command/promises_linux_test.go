@@ -46,19 +46,17 @@ var commandStarts = []string{
 	"verify", "verify --root", "explain", "explain --root", "diff", "fix --yes", "fix --yes --root", "collect --root @/good",
 	"migrate --kubelet 1.34 --in-place", "migrate --kubelet 1.34 --output @/new", "migrate --format memory/v1 --output -",
 	"debug dump", "debug state", "debug machine --root", "debug formats", "version",
-	"dump", "state", "machine --root", "formats", "preflight --root", "repair --in-place", "repair --reseal --output @/new",
-	"adopt --kubelet 1.34 --in-place --root",
 }
 
 // flagValues are the values with which each flag is tried. A key may start with a command. A switch needs no entry.
 var flagValues = map[string][]string{
-	"write": slices.Concat(preciousOutputs, ordinaryOutputs), "migrate output": preciousOutputs, "repair output": preciousOutputs,
-	"output": {"json"}, "verify output": {"json", "prom", "npd", "tsv", "table"},
+	"write": slices.Concat(preciousOutputs, ordinaryOutputs), "migrate output": preciousOutputs,
+	"output": {"json"}, "verify output": {"json", "prom", "npd", "tsv"},
 	"kind": {"cpu"}, "policy": {"static"}, "kubelet": {"1.35", "1.13"}, "format": {"memory/v1"}, "gates": {"PodLevelResourceManagers=false"},
 	"root": {"@/good"}, "config": {"@/config.copy"}, "config-dir": {"@/empty"}, "kubelet-flags": {"--config=/var/lib/kubelet/config.yaml"},
 	"machine": {"@/machine.json"}, "sysfs": {"@/good/sys"}, "procfs": {"@/good/proc"}, "containers": {"@/containers.json"}, "pods": {"@/pods.json"},
 	"only": {"cpu"}, "set": {"maxPods=200"}, "cpu": {"3"}, "numa": {"0"}, "pod": {"dpdk-7x"}, "fits": {"cpu=1,memory=1Gi"},
-	"with": {"@/files/copy.json"}, "as": {"cpu/v2"}, "apply": {"1"},
+	"with": {"@/files/copy.json"}, "as": {"cpu/v2"},
 }
 
 // untried are the commands and flags that the test leaves out, with the reason.

@@ -91,7 +91,6 @@ not start. ckpt finds the cause and repairs the files.
 		newDebug(env),
 		newVersion(),
 	)
-	root.AddCommand(deprecatedCommands(env)...)
 	return root
 }
 

@@ -191,8 +191,7 @@ func nodeCommands(s fakenode.Situation, dir, clean string) (lines [][]string) {
 	for _, form := range []string{"text", "json", "jsonl", "tsv", "npd", "prom"} {
 		lines = append(lines, s.CommandLine(dir, "verify", "--strict", "-o", form))
 	}
-	lines = append(lines, []string{"verify", "--steps", "--root", dir}, []string{"preflight", "--root", dir},
-		[]string{"verify", clean, dir}, []string{"adopt", "--dry-run", "--json", "--kubelet", "1.37", "--root", dir})
+	lines = append(lines, []string{"verify", "--steps", "--root", dir}, []string{"verify", clean, dir})
 	for _, form := range textOrJSON {
 		lines = append(lines, []string{"explain", "-o", form, dir}, []string{"explain", "-o", form, "--fits", "cpu=1", dir},
 			[]string{"fix", "-o", form, "--dry-run", "--root", dir}, []string{"diff", "-o", form, clean, dir})
@@ -203,7 +202,7 @@ func nodeCommands(s fakenode.Situation, dir, clean string) (lines [][]string) {
 // fileCommands is nodeCommands for one state file.
 func fileCommands(file, clean string) [][]string {
 	lines := [][]string{{"debug", "state", "--as", "1.37", file}, {"verify", "-o", "tsv", file}, {"verify", "-o", "prom", file},
-		{"repair", "--dry-run", "--reseal", "--json", file}, {"migrate", "--dry-run", "--json", "--kubelet", "1.35", file}}
+		{"fix", "--dry-run", "--reseal", "-o", "json", file}, {"migrate", "--dry-run", "--json", "--kubelet", "1.35", file}}
 	for _, form := range textOrJSON {
 		lines = append(lines, []string{"verify", "-o", form, file}, []string{"explain", "-o", form, file}, []string{"fix", "-o", form, "--dry-run", file},
 			[]string{"diff", "-o", form, clean, file}, []string{"debug", "dump", "-o", form, file})

@@ -92,17 +92,16 @@ func (r slowInput) Read(p []byte) (int, error) {
 func TestSlowInputIsReadBeforeTheNode(t *testing.T) {
 	const pods, containers, file = `{"items":[]}`, `{"containers":[]}`, "/var/lib/kubelet/cpu_manager_state"
 	for args, text := range map[string]string{
-		"verify --pods -":                               pods,
-		"verify --pods - " + file:                       pods,
-		"verify --containers -":                         containers,
-		"explain --pods -":                              pods,
-		"explain -":                                     emptyState,
-		"fix --dry-run --pods -":                        pods,
-		"fix --dry-run --pods - " + file:                pods,
-		"fix --undo --dry-run --pods -":                 pods,
-		"collect --pods -":                              pods,
-		"preflight --containers -":                      containers,
-		"adopt --dry-run --kubelet 1.37 --containers -": containers,
+		"verify --pods -":                             pods,
+		"verify --pods - " + file:                     pods,
+		"verify --containers -":                       containers,
+		"explain --pods -":                            pods,
+		"explain -":                                   emptyState,
+		"fix --dry-run --pods -":                      pods,
+		"fix --dry-run --pods - " + file:              pods,
+		"fix --undo --dry-run --pods -":               pods,
+		"collect --pods -":                            pods,
+		"fix --dry-run --kubelet 1.37 --containers -": containers,
 	} {
 		n, root := newFakeNode(t), t.TempDir()
 		n.Files[fakenode.CPUFile] = append(n.Files[fakenode.CPUFile], `"}`...)

@@ -49,3 +49,24 @@ func TestUnreadPartsAreCounted(t *testing.T) {
 		t.Errorf("got exit code %d and %s\nwant 3 and %q", code, out, want)
 	}
 }
+
+func TestUTF16WithoutMarkIsNamed(t *testing.T) {
+	inUTF16 := func(text string) []byte { return []byte(toUTF16(text)[len("\xff\xfe"):]) }
+	n, root := newFakeNode(t), t.TempDir()
+	n.Files[fakenode.CPUFile] = inUTF16(string(n.Files[fakenode.CPUFile]))
+	n.Write(root)
+	t.Chdir(t.TempDir())
+	for name, content := range map[string][]byte{"cpu_manager_state": n.Files[fakenode.CPUFile], "text": inUTF16(`{"items": []}`)} {
+		if err := os.WriteFile(name, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, line := range []string{"verify cpu_manager_state", "fix --dry-run cpu_manager_state", "fix --dry-run --reseal cpu_manager_state",
+		"explain text", "verify --root ROOT", "verify --root ROOT --pods text", "verify --root ROOT --containers text",
+		"verify --root ROOT --machine text", "explain --root ROOT --fits text"} {
+		code, out, errs := runCkpt(strings.Fields(strings.Replace(line, "ROOT", root, 1))...)
+		if said := out + errs; code == exitGood || !strings.Contains(said, "UTF-16") || strings.Contains(said, "power cut") {
+			t.Errorf("%s: exit code %d, want UTF-16 as the cause:\n%s", line, code, said)
+		}
+	}
+}

@@ -15,7 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
-// verifyOptions are the flags of ckpt verify. Explain and the deprecated preflight use them too.
+// verifyOptions are the flags of ckpt verify. Explain uses them too.
 type verifyOptions struct {
 	nodeFlags
 	console
@@ -25,8 +25,6 @@ type verifyOptions struct {
 	steps        bool
 	output       string
 	strict       bool
-	table        *fileTable // nil unless the deprecated -o table or -o wide is given
-	asPreflight  bool       // the command is the deprecated preflight, whose output has some more fields
 
 	// commandLine is the current command as a shell line, for answers that suggest running it again. nodeOptions builds it
 	// in advance, because nodes are assessed in parallel, and visiting the flags is not safe for concurrent use.
@@ -82,7 +80,6 @@ Exit codes: 0 good; 1 a problem was found; 2 wrong usage; 3 unknown.`,
 		formats = append(formats, string(format))
 	}
 	outputFlag(cmd, &o.output, formats...)
-	o.addDeprecatedFlags(cmd)
 	return cmd
 }
 

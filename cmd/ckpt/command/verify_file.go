@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/report"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
@@ -27,7 +26,7 @@ func (o *verifyOptions) verifyFiles(cmd *cobra.Command, found host.SingleFiles, 
 	}
 	defer nodes.noteWhatWasNotChecked()
 	// The answer for one file on its node reads like the node's own, without the file's name before it.
-	if isPlainText := format == report.Text && o.table == nil; isPlainText && len(paths) == 1 {
+	if format == report.Text && len(paths) == 1 {
 		result, err := nodes.assessFile(paths[0])
 		if err != nil {
 			return err
@@ -59,9 +58,6 @@ func (o *verifyOptions) verifyFiles(cmd *cobra.Command, found host.SingleFiles, 
 		return err
 	}
 	how := judgeOptions{question: question, strict: o.strict, onNode: nodes.assessFile, wholeNodes: nodes.notGood(found)}
-	if o.table != nil { // the deprecated -o table or -o wide
-		return o.judgeAll(cmd, reader, paths, o.table.withHeader(out), how)
-	}
 	if format != report.Prom && format != report.NPD { // these show neither a cause nor a fix
 		how.search = searchWithin(cmd.Context(), o.patience(), kubelet.Hints{})
 	}
@@ -100,7 +96,7 @@ func (o *console) judgeAll(cmd *cobra.Command, r *input.Reader, paths []string, 
 		// The searches run one by one. That bounds their memory, and makes it predictable which files are searched.
 		if err == nil && item.toSearch != nil && (failedSearches < maxFailedSearches || how.explains) {
 			f = how.judgeContent(f.Name, item.toSearch, f.OnNode, how.search)
-			if len(f.Explanations) > 0 && fileanswer.DetailsOf(&f).Fix.Steps == nil {
+			if len(f.Explanations) > 0 && f.Fix.Steps == nil {
 				failedSearches++
 			}
 			err = cmd.Context().Err()
@@ -166,7 +162,7 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) judgedItem {
 		return judgedItem{file: f}
 	}
 	result := judgedItem{file: how.judgeContent(item.Name, content.Bytes, onNode, nil /* search */)}
-	if fileanswer.DetailsOf(&result.file).NeedsSearch && how.search != nil && (onNode == nil || how.explains) {
+	if result.file.NeedsSearch && how.search != nil && (onNode == nil || how.explains) {
 		result.toSearch, w.buf = orEmpty(content.Bytes), nil
 	}
 	return result
@@ -204,7 +200,7 @@ func reportOfFile(judged judgement.File, blob []byte) report.File {
 		f.CheckState(blob) // lists the file's versions
 	}
 	f.Verdict = judged.Verdict
-	*fileanswer.DetailsOf(&f) = judged.Details
+	f.Details = judged.Details
 	for _, inner := range judged.Pasted {
 		f.Pasted = append(f.Pasted, reportOfFile(inner, nil))
 	}

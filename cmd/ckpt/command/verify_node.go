@@ -19,7 +19,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/setup"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
 )
 
@@ -247,9 +246,9 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, options, location host.Op
 		}
 	}
 	how := o.assessOptions(options, snap, oneOfSeveral)
-	// how.Question is the command that the answer may suggest running again with a list of pods piped in. That needs the
-	// flag --pods, which deprecated commands lack, and no other input from a pipe.
-	canPipeInPods := cmd.Flag("pods") != nil && !slices.ContainsFunc(inputsBesidesPods(cmd, cmd.Flags().Args()), pipename.Is)
+	// how.Question is the command that the answer may suggest running again with a list of pods piped in. That works only
+	// if no other input comes from a pipe.
+	canPipeInPods := !slices.ContainsFunc(inputsBesidesPods(cmd, cmd.Flags().Args()), pipename.Is)
 	if canPipeInPods {
 		if isLiveNode := !how.Copied && !oneOfSeveral; isLiveNode { // only root can read the files of a live node
 			how.Question = "sudo " + o.commandLine
@@ -276,7 +275,6 @@ func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, o
 	how.Strict = o.strict
 	how.Several = oneOfSeveral
 	how.Brief = oneOfSeveral && o.output == string(report.Text) // the node gets only a line in a table
-	how.LastResort = o.asPreflight                              // the deprecated preflight also advises deleting a refused file as a last resort
 	flags := o.nodeFlags
 	flags.root = where.Root // differs from --root if the node was given as a PATH
 	how.Flags = flags.sameNodeArgs()
@@ -297,11 +295,6 @@ func (o *verifyOptions) nodeAnswer(cmd *cobra.Command, result *assess.Result) re
 		answer.Denied = assess.RepeatPodList(commandWithSudo(cmd, cmd.Flags().Args()...), o.pods, result.Snapshot, runsOnNode)
 	}
 	answer.Steps = o.steps
-	// The deprecated preflight command has a field of its own for why the machine could not be read.
-	unreadMachine := result.Snapshot.Gaps.Find(gap.Machine)
-	if o.asPreflight && result.Outcome == assess.Unknown && unreadMachine != nil {
-		answer.Undecided = unreadMachine.Err.Error()
-	}
 	// JSON also has the verdict on each state file by itself, without the node.
 	if o.output == string(report.JSON) || o.output == string(report.JSONL) {
 		for _, name := range answer.Files {

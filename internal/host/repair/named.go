@@ -144,7 +144,7 @@ func (r Request) planFor(ctx context.Context, o owner, files []NamedFile) (Plan,
 			continue
 		}
 		item := Item{Change: f.Change, Foreign: f.Foreign}
-		if refusal := remedy.RefusalOf(f.Change); refusal != nil {
+		if refusal := f.Change.Refusal; refusal != nil {
 			item.Left = strings.TrimSuffix(refusal.Condition+": "+refusal.Cause, ": ")
 		}
 		plan.Items = append(plan.Items, item)
@@ -170,7 +170,7 @@ func (r Request) assessOnNode(ctx context.Context, plan *Plan, root string, file
 		}
 		question := v.next.options
 		question.File = path.Base(f.onNode)
-		if refusal := remedy.RefusalOf(f.Change); refusal != nil {
+		if refusal := f.Change.Refusal; refusal != nil {
 			if f.MayKeepEdit {
 				refusal.Alternative = assess.AdviceToKeepEdit(v.next.snap, question)
 			}
@@ -258,7 +258,7 @@ func withChanges(snap *node.Snapshot, files []NamedFile) *node.Snapshot {
 
 func (f *NamedFile) refuse(refusal *remedy.Refusal) {
 	name := f.File
-	f.Change = remedy.Refused(refusal)
+	f.Change = remedy.Change{Refusal: refusal}
 	f.File = name
 }
 

@@ -47,7 +47,7 @@ func ownerOf(where host.Options, name string) (o owner, onNode string, err error
 	return owner{dir: filepath.Dir(path)}, "", nil
 }
 
-// oldLogDir returns the directory of file if it has a log, and otherwise "". Earlier releases kept the log beside a named file.
+// oldLogDir returns the directory of file if it has a log, and otherwise "". Earlier builds kept the log beside a named file.
 func oldLogDir(root, file string) string {
 	path, err := resolvePath(root, file)
 	if err != nil || !hasLog(filepath.Dir(path)) {

@@ -131,7 +131,7 @@ func TestWhatAPlanSaysAboutANamedFile(t *testing.T) {
 				t.Fatal(err)
 			}
 			said := strings.Join(plan.Notes, "\n")
-			if refusal := remedy.RefusalOf(plan.Items[0].Change); refusal != nil {
+			if refusal := plan.Items[0].Change.Refusal; refusal != nil {
 				said += strings.Join(refusal.WayOut, "\n") + "\n" + refusal.Alternative
 			}
 			if got := (&Job{Plan: plan}).Outcome(nil); got != c.outcome || !strings.Contains(said, c.want) || (said == "") != (c.want == "") {

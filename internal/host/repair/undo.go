@@ -47,7 +47,7 @@ func Undo(ctx context.Context, r Request, names []string) (Plan, error) {
 	for _, f := range plan.Files {
 		change := remedy.Change{File: filepath.Base(f.Path), New: f.New}
 		if f.UndoesMigration {
-			change = remedy.UndoOfMigration(change)
+			change.UndoesMigration = true
 		}
 		plan.Items = append(plan.Items, Item{Change: change, Path: f.Path})
 	}

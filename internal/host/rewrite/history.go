@@ -22,7 +22,7 @@ func (s Selection) Has(path string) bool {
 	return len(s) == 0 || slices.ContainsFunc(s, func(selected string) bool { return IsSamePlace(selected, path) })
 }
 
-// UnloggedBackups finds backups that the log does not list. The first release of ckpt made backups but kept no log, so its fixes
+// UnloggedBackups finds backups that the log does not list. Early builds of ckpt made backups but kept no log, so their fixes
 // cannot be undone from the log, and the operator has to be pointed to the backup instead.
 //
 // The result maps the path of each state file to the path of its newest backup. A file is left out if that backup is in the log,

@@ -81,7 +81,7 @@ type Dir struct {
 	Path string
 	Root string // the root directory of its node, or "" for this machine
 	Boot bool   // marks changes in the log as made by ckpt fix --boot
-	// OldLogDir is where earlier releases may have kept a second log, such as device-plugins. It may be empty.
+	// OldLogDir is where earlier builds may have kept a second log, such as device-plugins. It may be empty.
 	OldLogDir string
 
 	// store opens the store in dir. Files written there get the attributes of their originals in originalsDir.

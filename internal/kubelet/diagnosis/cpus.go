@@ -268,8 +268,7 @@ func everySecondCPU(set *big.Int) (subsets []*big.Int) {
 }
 
 // tryOtherCPUs tries less likely originals for each cpuset: with another set added or removed, with one CPU added or
-// removed, and with one number changed. It also tries every range of CPUs if the search is deep, or if the file has few
-// enough CPUs and cpusets.
+// removed, and with one number changed. It also tries every range of CPUs if the file has few enough CPUs and cpusets.
 func (s *search) tryOtherCPUs() {
 	const maxCombinations, maxRanges = 400_000, 2_000_000
 	c := s.cpuSets()
@@ -293,7 +292,7 @@ func (s *search) tryOtherCPUs() {
 	}
 	s.eachPlace(func(p *place) { s.tryOtherNumbers(p, cpuCount) }, cpusetKind)
 	rangesPerSet := cpuCount * cpuCount / 2
-	if s.deep || rangesPerSet*len(c.places) < maxRanges {
+	if rangesPerSet*len(c.places) < maxRanges {
 		s.tryRanges(cpuCount)
 	}
 }

@@ -151,23 +151,6 @@ type explainer struct {
 	trees map[reflect.Type]*jsontree.Tree // the file, parsed as each of these types
 
 	isDamageIgnored bool // the damage is in a field that kubelets ignore, so no checksum can confirm an original
-
-	options Options
-}
-
-// Options tune a search.
-type Options struct {
-	// Deep tries all CPU ranges and amounts even in a large file, and allows more work.
-	Deep bool
-	// Progress is called before each stage, unless it is nil.
-	Progress func(stage string)
-}
-
-// beginStage tells the caller's Progress function, if there is one, which stage of the search starts.
-func (e *explainer) beginStage(stage string) {
-	if e.options.Progress != nil {
-		e.options.Progress(stage)
-	}
 }
 
 // tree returns the damaged file parsed as a value of type t. The results are cached.
@@ -188,9 +171,9 @@ func (e *explainer) tree(t reflect.Type) *jsontree.Tree {
 // Some files contain the state twice, with a checksum for each copy. The checksum for newer kubelets is the deciding one.
 // Explain returns nothing if all checksums match and the copies agree. It also returns nothing if the only mismatch is a
 // checksum of 0 for older kubelets, because 0 means that the checksum is absent.
-func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options) []Explanation {
-	e := &explainer{blob: blob, hints: hints, options: o, trees: map[reflect.Type]*jsontree.Tree{}}
-	e.fileBudget, e.valueBudget = newBudget(ctx, maxFileWork, o), newBudget(ctx, maxValueWork, o)
+func Explain(ctx context.Context, core Core, blob []byte, hints Hints) []Explanation {
+	e := &explainer{blob: blob, hints: hints, trees: map[reflect.Type]*jsontree.Tree{}}
+	e.fileBudget, e.valueBudget = &budget{ctx, maxFileWork}, &budget{ctx, maxValueWork}
 	e.core = meteredCore{core, e.fileBudget}
 	if isTooLarge(blob) {
 		e.explainLargeFile()
@@ -264,7 +247,6 @@ func (e *explainer) explainLegacyMismatch(versions []Version) {
 // It first tries the rules for damage to the whole file, and then searches for changed values. It stops at the first step
 // that finds a cause.
 func (e *explainer) explain(versions []Version) {
-	e.beginStage("the whole file")
 	for _, rule := range fileRules {
 		if e.done() {
 			break
@@ -386,7 +368,6 @@ func (e *explainer) search(v Version, sumIndex int) {
 	if s == nil {
 		return
 	}
-	e.beginStage("single values")
 	for _, rule := range rules {
 		if s.stopped() {
 			break

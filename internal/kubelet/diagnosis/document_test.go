@@ -87,7 +87,7 @@ func TestUndo(t *testing.T) {
 			sum := fnv.New32a()
 			io.WriteString(sum, dumpOf(tt.was).text)
 			s := &search{doc: d, file: jsontree.Parse([]byte(now), reflect.TypeFor[doc]()), text: sumsearch.New(sumsearch.FNV1a, "", d.Text, sum.Sum32())}
-			s.budget = newBudget(t.Context(), maxValueWork, Options{})
+			s.budget = &budget{t.Context(), maxValueWork}
 			if s.try(tt.change); len(s.plausible) != 1 {
 				t.Error("the checksum does not fit")
 			}

@@ -12,7 +12,6 @@ import (
 const (
 	maxFileWork  = 2_000_000_000 // for building and decoding whole files
 	maxValueWork = 2_500_000_000 // for testing edits in the text that a checksum covers
-	deepFactor   = 20            // a deep search may do this many times as much
 
 	workPerCandidate    = 40   // building a candidate for one value
 	workPerEdit         = 150  // carrying the hash from one edit to the next
@@ -36,13 +35,6 @@ const (
 type budget struct {
 	ctx  context.Context
 	left int64
-}
-
-func newBudget(ctx context.Context, work int64, o Options) *budget {
-	if o.Deep {
-		work *= deepFactor
-	}
-	return &budget{ctx: ctx, left: work}
 }
 
 func (b *budget) spend(count, workForEach int) { b.left -= int64(count) * int64(workForEach) }

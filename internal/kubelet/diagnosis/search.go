@@ -15,7 +15,6 @@ type search struct {
 	text  *sumsearch.Text // the same text, prepared for testing edits against the stored checksum
 	file  *jsontree.Tree  // the file itself
 	hints Hints
-	deep  bool // Options.Deep
 
 	tried            uint64 // the number of plausible candidates that were tested
 	triedImplausible uint64 // the number of other candidates, such as arbitrary bytes

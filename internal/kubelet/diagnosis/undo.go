@@ -13,7 +13,7 @@ import (
 // newSearch prepares a search in the text that a checksum covers. It returns nil if the checksum already matches,
 // or if the text cannot be built or is too large.
 func (e *explainer) newSearch(v Version, sum format.Covered, file *jsontree.Tree) *search {
-	s := &search{budget: e.valueBudget, hints: e.hints, deep: e.options.Deep, tried: e.tried, file: file}
+	s := &search{budget: e.valueBudget, hints: e.hints, tried: e.tried, file: file}
 	algorithm, head := sumsearch.FNV1a, "" // head is hashed before the document
 	if embeddedJSON, ok := sum.Covers.(string); ok {
 		s.doc = innerDocument(v, embeddedJSON)

@@ -91,7 +91,7 @@ func (e *explainer) explainMissingEntry(v Version) {
 	if s == nil {
 		return
 	}
-	s.budget = newBudget(context.Background(), maxValueWork, e.options) // these checks are cheap, so they run even if the search was stopped
+	s.budget = &budget{context.Background(), maxValueWork} // these checks are cheap, so they run even if the search was stopped
 	add := func(reason string) {
 		text := "an entry was removed, because " + reason
 		e.found = append(e.found, Explanation{Kind: KindMissing, Path: "entries", Confidence: Possible, Offset: -1, Text: text})

@@ -134,7 +134,7 @@ func (s *search) tryCommonValuesAt(p *place) {
 }
 
 // tryCommonAmounts tries round amounts of memory, and typing mistakes, as the original of each amount. If none fits,
-// it goes on to the slow tryMultiples, but only in a deep search or in a file with few amounts.
+// it goes on to the slow tryMultiples, but only in a file with few amounts.
 func (s *search) tryCommonAmounts() {
 	const fewAmounts = 60
 	amountCount := 0
@@ -142,7 +142,7 @@ func (s *search) tryCommonAmounts() {
 		s.trySuggestedValues(p)
 		amountCount++
 	}, bytesKind)
-	if len(s.plausible) == 0 && (s.deep || amountCount <= fewAmounts) {
+	if len(s.plausible) == 0 && amountCount <= fewAmounts {
 		s.tryMultiples()
 	}
 }

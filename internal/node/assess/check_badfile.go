@@ -15,6 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/charset"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -89,6 +90,8 @@ func (ch badFileCheck) describeDamage(p problem.Problem) Problem {
 		d.damage, d.cause = condition{"contains NUL bytes", "contain NUL bytes"}, "a power cut can leave the blocks of a file unwritten"
 		if len(bytes.Trim(ch.Node.Files[p.File], "\x00")) == 0 {
 			d.damage = condition{"contains only zeros", "contain only zeros"}
+		} else if charset.Detect(ch.Node.Files[p.File]).IsUTF16() {
+			d.cause = "the file was saved as UTF-16; convert it to UTF-8"
 		}
 	}
 	d.headline = p.File + " " + d.damage.one

@@ -48,10 +48,6 @@ func (r *Result) adviceFor(o *occurrence) Advice {
 	}
 	if isAboutStateFile := kubelet.KindOfName(o.File) != ""; isAboutStateFile {
 		r.addCostOfDeleting(&advice, o)
-		_, exists := r.Snapshot.Files[o.File]
-		if exists && o.Stops && r.Options.LastResort {
-			advice.Instead = append(advice.Instead, advice.lastResort())
-		}
 	}
 	return advice
 }
@@ -74,15 +70,6 @@ func (o *occurrence) actionsAndNote() (actions []Action, note string) {
 		}
 	}
 	return actions, note
-}
-
-// lastResort returns the instruction to back up and delete the state file, after a drain if pods depend on it.
-func (ad *Advice) lastResort() string {
-	way := "stop the kubelet, keep a copy of " + ad.File + ", delete it and start the kubelet if ckpt verify then says that it will start"
-	if ad.Drain {
-		return "drain the node, " + way
-	}
-	return way
 }
 
 // addCostOfDeleting adds to the advice what pods would lose if the problem's state file were deleted, and whether the

@@ -167,11 +167,11 @@ func TestAdviceForPrograms(t *testing.T) {
 	}{
 		"a warning":            {func(n resultNode) { n.addClaim(dradriver.CPUDriver) }, do, finding.CPUDriverConflict.Hint},
 		"an alternative":       {resultNode.removePinnedCPU, instead, "if the machine gets these CPUs back"},
-		"deleting a used file": {resultNode.addCPUs, instead, "drain the node"},
+		"deleting a used file": {resultNode.addCPUs, func(a Advice) string { return a.Deleting }, "CPUs"},
 		"a file without pods":  {emptyMemory, func(a Advice) string { return a.Deleting }, "has guaranteed memory"},
 	} {
 		got := ""
-		for _, advice := range newResultNode(t, c.change).assess(Options{LastResort: true}).Advice {
+		for _, advice := range newResultNode(t, c.change).assess(Options{}).Advice {
 			got += c.part(advice)
 		}
 		wantResultText(t, name, got, c.want)

@@ -25,10 +25,8 @@ type Options struct {
 	// node is one of many. Commands are then printed without "on the node".
 	Copied, Several bool
 	// Dir is set if the user has named a directory with the node's files, or a file in it.
-	Dir *NamedDir
-	// LastResort adds the deletion of a refused file as the last item of [Advice.Instead], as deprecated callers expect.
-	LastResort bool
-	Flags      NodeFlags
+	Dir   *NamedDir
+	Flags NodeFlags
 	// PodList is the value of --pods. That flag is not part of Flags or Question.
 	PodList string
 	// Versions are the values of --kubelet as the user typed them, which may be with a patch number.

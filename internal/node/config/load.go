@@ -58,15 +58,11 @@ var loadedConfigs recent.Results[Source, PerRelease]
 
 // Parse reads a KubeletConfiguration in JSON for a kubelet without flags or drop-ins. A release that cannot decode the document
 // gets an Unreadable configuration. The error of decoding is then its only refusal, and has a single line.
-func Parse(doc []byte) PerRelease { return ParseEdited(doc, func(*Config) {}) }
-
-// ParseEdited is like [Parse]. For each release, it calls edit on the decoded configuration before the defaults are filled in.
-func ParseEdited(doc []byte, edit func(*Config)) PerRelease {
+func Parse(doc []byte) PerRelease {
 	return loadPerRelease(func(l *loader) error {
 		if err := l.decode(doc); err != nil {
 			return err
 		}
-		edit(&l.config)
 		l.config.dropZeros(zeroIsDefault...)
 		l.completeFields()
 		return nil

@@ -83,9 +83,10 @@ func (c describedCore) uncore() int {
 // Both forms may name offline CPUs, as "offline": [7] or "offlineSet": "8-15". The fields "memoryCapacity",
 // "numSockets" and "numCores" override the totals of the nodes. "cgroupV1": true says that the system uses cgroup v1.
 func Parse(blob []byte) (Machine, error) {
-	m, err := parseMachine(charset.Decode(blob))
+	text := charset.Decode(blob)
+	m, err := parseMachine(text)
 	if err != nil {
-		return Machine{}, fmt.Errorf("machine description: %w", err)
+		return Machine{}, fmt.Errorf("machine description: %w", charset.Cause(text, err))
 	}
 	return m, nil
 }

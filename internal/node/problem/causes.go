@@ -18,11 +18,10 @@ import (
 // CPUs or memory that differ, and the pods that are affected.
 func (f *finder) problemOf(g *group) Problem {
 	first := g.steps[0]
-	details := startup.DetailsOf(first)
 	// A step's File and Machine are the two values that conflict: the one it has found, and the one it expects.
 	found, expected := first.File, first.Machine
 	p := Problem{Code: g.cause.Code, Path: first.Path, Stops: !first.OK, Was: found, Is: expected,
-		Resource: details.Resource, Ignored: details.Ignored, Text: cmp.Or(details.Reason, first.Error+first.Warning)}
+		Resource: first.Resource, Ignored: first.Ignored, Text: cmp.Or(first.Reason, first.Error+first.Warning)}
 	switch g.cause.Code {
 	case finding.FieldsIgnored.Code, finding.FieldTwice.Code:
 		p.Warning = true
@@ -305,7 +304,7 @@ func (f *finder) damageOf(name string, isRefused bool) Cause {
 func memoryChanges(steps []startup.Step) []startup.MemoryChange {
 	var totals, reservations []startup.MemoryChange
 	for _, step := range steps {
-		if change := startup.DetailsOf(step).Memory; change.IsReservation {
+		if change := step.Memory; change.IsReservation {
 			reservations = append(reservations, change)
 		} else if change != (startup.MemoryChange{}) {
 			totals = append(totals, change)

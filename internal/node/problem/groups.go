@@ -36,7 +36,7 @@ func (p *Problem) DistinguishingPath() string {
 // order of their first steps.
 func groupByCause(result startup.Result) (groups []*group) {
 	for _, step := range result.Steps {
-		cause := startup.DetailsOf(step).Cause
+		cause := step.Cause
 		if cause == (finding.Row{}) { // the step reports no problem
 			continue
 		}

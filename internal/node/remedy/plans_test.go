@@ -338,7 +338,4 @@ func TestFilesAreChangedForOneRelease(t *testing.T) {
 	if _, err := remedy.Find(t.Context(), q); err == nil {
 		t.Error("Find accepts two releases")
 	}
-	if _, err := remedy.Adopt(q, cpu); err == nil {
-		t.Error("Adopt accepts two releases")
-	}
 }

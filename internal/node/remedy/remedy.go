@@ -59,11 +59,11 @@ type Change struct {
 	// Waiting are the UIDs among Loses that lack an entry for a container that does not run.
 	Waiting []string `json:"-"`
 
-	// The fields below are for single files. They are not exported, because the released type report.Fixed embeds Change.
-	refusal         *Refusal // set instead of Steps if the file cannot be fixed
-	lacksNode       bool
-	note            string
-	undoesMigration bool
+	// The fields below are for single files.
+	Refusal         *Refusal `json:"-"` // set instead of Steps if the file cannot be fixed
+	LacksNode       bool     `json:"-"` // the file was not checked against a node
+	Note            string   `json:"-"` // a remark for the user
+	UndoesMigration bool     `json:"-"` // the change takes back a migration, and not a fix
 }
 
 // Lossy reports whether the change may take an assignment, such as CPUs, memory or a claim, from a pod. An operator has

@@ -54,6 +54,9 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 	if isReencoded {
 		edited = bytes.TrimSpace(charset.Decode(edited))
 	}
+	if err := charset.Cause(edited, nil); err != nil {
+		return notResealed(err.Error())
+	}
 	v := f.judge(edited)
 	halvesDiffer := finding.First(v.Findings, finding.HalvesDiffer) != nil
 	if format.AllMatch(v.Checksums) && !halvesDiffer && !isReencoded {

@@ -40,39 +40,6 @@ type Refusal struct {
 	LossyRelease string
 }
 
-// Refused returns a change without steps that has this refusal. With nil, the change has nothing to do.
-func Refused(r *Refusal) Change { return Change{refusal: r} }
-
-// RefusalOf returns why a change of a single file was refused, or nil.
-func RefusalOf(c Change) *Refusal { return c.refusal }
-
-// WithoutNode marks the change of a kubelet's file that was not checked against a node.
-func WithoutNode(c Change) Change {
-	c.lacksNode = true
-	return c
-}
-
-// LacksNode reports whether c comes from [WithoutNode].
-func LacksNode(c Change) bool { return c.lacksNode }
-
-// WithNote adds a remark for the user to the change of a single file.
-func WithNote(c Change, note string) Change {
-	c.note = note
-	return c
-}
-
-// NoteOf returns the remark from [WithNote], or "".
-func NoteOf(c Change) string { return c.note }
-
-// UndoOfMigration marks c as a change that takes back a migration, and not a fix.
-func UndoOfMigration(c Change) Change {
-	c.undoesMigration = true
-	return c
-}
-
-// UndoesMigration reports whether c comes from [UndoOfMigration].
-func UndoesMigration(c Change) bool { return c.undoesMigration }
-
 // NewSingleFile starts a change without steps for the file blob. o says how to read the file; its releases and gates are
 // ignored. names has the file's kind and the names of its pods.
 func NewSingleFile(blob []byte, o kubelet.Options, names edits.File) *SingleFile {

@@ -21,12 +21,12 @@ func (st Step) Because() string {
 		source = "the file"
 	}
 	switch {
-	case st.cause == finding.ReservedCPUs:
+	case st.Cause == finding.ReservedCPUs:
 		reserved := cpulist.Of(st.Machine).String()
 		return fmt.Sprintf("%s is %s in the file, and %s reserved", field, cmp.Or(st.File, "empty"), words.CPUsAre(reserved))
-	case st.cause == finding.SharedEmpty:
+	case st.Cause == finding.SharedEmpty:
 		return fmt.Sprintf("%s is empty in the file, although the file assigns CPUs to pods", field)
-	case st.cause == finding.CPUsChanged:
+	case st.Cause == finding.CPUsChanged:
 		return fmt.Sprintf("the cpusets in the file add up to %s, but the kubelet expects %s", st.File, st.Machine)
 	case st.capacity != "":
 		return fmt.Sprintf("%s is %s in %s, but the machine has %s", field, st.File, source, st.capacity)

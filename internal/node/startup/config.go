@@ -22,7 +22,7 @@ func (s *start) checkConfig() {
 			// Own says that the text is ckpt's own wording, not the kubelet's.
 			st := Step{Error: fault.Text, Prefix: prefix, Path: fault.Path, File: fault.Value, Own: refusal.Own}
 			if fault.Path == "kind" {
-				st.cause = finding.NoConfigKind
+				st.Cause = finding.NoConfigKind
 			}
 			faults = append(faults, st)
 		}
@@ -70,7 +70,7 @@ func toleratedFieldsStep(faults []error) Step {
 			warning += "; " + name + " is probably a misspelling of " + meant
 		}
 	}
-	return Step{OK: true, cause: cause, Path: quotedName(logged), Warning: warning}
+	return Step{OK: true, Cause: cause, Path: quotedName(logged), Warning: warning}
 }
 
 // quotedName returns the first quoted name in a text.

@@ -25,7 +25,7 @@ func (s *start) newCPUManager() {
 	policy := s.config.CPUManagerPolicy
 	discoversTopology := discoversAlways.Has(s.release) || policy == config.CPUPolicyStatic
 	if discoversTopology && s.topology.Err != "" {
-		s.fail(StageCPUNew, Step{cause: finding.NoCPUs, Error: s.topology.Err, Path: "numCores", Machine: fmt.Sprint(s.input.Machine.CPUs)})
+		s.fail(StageCPUNew, Step{Cause: finding.NoCPUs, Error: s.topology.Err, Path: "numCores", Machine: fmt.Sprint(s.input.Machine.CPUs)})
 	}
 	switch policy {
 	case config.CPUPolicyNone:
@@ -53,7 +53,7 @@ func (s *start) newStaticPolicy() {
 	}
 	options, faults := s.readCPUOptions()
 	for i := range faults { // the kubelet wraps these errors; reason keeps the bare text
-		faults[i].reason = faults[i].Error
+		faults[i].Reason = faults[i].Error
 		faults[i].Error = staticPolicyPrefix + faults[i].Error
 	}
 	s.fail(StageCPUNew, faults...)
@@ -221,7 +221,7 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 		refusal = message.ReservedNotShared.With(s.reservedCPUs, defaults)
 	}
 	if refusal != "" {
-		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet,
+		s.fail(StageCPUStart, Step{Cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet,
 			Machine: s.reservedCPUs.String(), Error: refusal})
 	}
 	s.fail(StageCPUStart, overlapFaults(st)...)
@@ -254,11 +254,11 @@ func (s *start) checkCPUTotal(st *kubelet.CPUState, expected cpulist.List) {
 	if total.String() == expected.String() {
 		return
 	}
-	fault := Step{cause: finding.CPUsChanged, Path: "defaultCpuSet", File: total.String(), Machine: expected.String(),
+	fault := Step{Cause: finding.CPUsChanged, Path: "defaultCpuSet", File: total.String(), Machine: expected.String(),
 		Error: message.CPUsDiffer.With(expected, total)}
 	listsReserved := len(total.Intersect(s.reservedCPUs)) > 0
 	if listsReserved && s.config.Reserved == config.ReservedExcluded { // this kubelet refuses a file that lists them
-		fault.cause, fault.File, fault.Machine = finding.ReservedCPUs, st.DefaultCPUSet, s.reservedCPUs.String()
+		fault.Cause, fault.File, fault.Machine = finding.ReservedCPUs, st.DefaultCPUSet, s.reservedCPUs.String()
 	}
 	s.fail(StageCPUStart, fault)
 }
@@ -282,7 +282,7 @@ func (s *start) checkEmptyDefaultCPUSet(st *kubelet.CPUState, expected cpulist.L
 	case knowsBaselines:
 		text += " when assignments exist"
 	}
-	s.fail(StageCPUStart, Step{cause: finding.SharedEmpty, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: expected.String(),
+	s.fail(StageCPUStart, Step{Cause: finding.SharedEmpty, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: expected.String(),
 		Error: text})
 	return true
 }
@@ -293,7 +293,7 @@ func overlapFaults(st *kubelet.CPUState) (faults []Step) {
 	for pod, containers := range sorted.All(st.Entries) {
 		for name, cpus := range sorted.All(containers) {
 			if set := cpulist.Of(cpus); len(set.Intersect(defaults)) > 0 {
-				faults = append(faults, Step{cause: finding.Overlap, Path: "entries." + pod + "." + name,
+				faults = append(faults, Step{Cause: finding.Overlap, Path: "entries." + pod + "." + name,
 					File: cpus, Machine: st.DefaultCPUSet,
 					Error: message.AssignmentOverlaps.With(pod, name, set, defaults)})
 			}

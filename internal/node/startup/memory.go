@@ -103,7 +103,7 @@ func (s *start) reservedSumFaults(totals amounts) (faults []Step) {
 	}
 	for name, total := range sorted.All(totals) {
 		if want := s.reservation[name]; !total.Equal(want) {
-			faults = append(faults, Step{cause: finding.ReservedSum, resource: name, Path: "reservedMemory",
+			faults = append(faults, Step{Cause: finding.ReservedSum, Resource: name, Path: "reservedMemory",
 				File: total.String(), Machine: want.String(),
 				Error: message.ReservedMemorySum.With(total, name, want)})
 		}
@@ -200,7 +200,7 @@ func (s *start) startMemoryManager() {
 			return
 		}
 	case len(st.Entries) > 0: // assignments without any NUMA node
-		s.fail(StageMemoryStart, Step{cause: finding.SumsDiffer, Path: "machineState", Error: message.MachineStateEmpty.With()})
+		s.fail(StageMemoryStart, Step{Cause: finding.SumsDiffer, Path: "machineState", Error: message.MachineStateEmpty.With()})
 		return
 	default: // the kubelet fills in an empty state, and writes the file
 		filled := *st

@@ -29,12 +29,12 @@ const maxDifferences = 64
 // for each node.
 func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, byGroup bool) (faults []Step, mayEqual bool) {
 	if len(file) != len(replay.machine) {
-		return []Step{{cause: finding.MemoryChanged, Error: textDifferent, Path: "machineState",
+		return []Step{{Cause: finding.MemoryChanged, Error: textDifferent, Path: "machineState",
 			File: listKeys(file), Machine: listKeys(replay.machine)}}, false
 	}
 	for _, id := range sorted.Keys(file) {
 		if replay.machine[id] == nil {
-			faults = append(faults, Step{cause: finding.MemoryChanged, Error: textDifferent, Path: nodePath(id),
+			faults = append(faults, Step{Cause: finding.MemoryChanged, Error: textDifferent, Path: nodePath(id),
 				File: "a NUMA node", Machine: listKeys(replay.machine)})
 		}
 	}
@@ -116,12 +116,12 @@ func limitFaults(faults []Step) []Step {
 // machine's memory, or else in the reservation. The other differences only follow from that. Crashes keep their cause.
 func unifyCause(faults []Step) {
 	for _, cause := range []finding.Row{finding.MemoryChanged, finding.ReservedMemory} {
-		if !slices.ContainsFunc(faults, func(f Step) bool { return f.cause == cause }) {
+		if !slices.ContainsFunc(faults, func(f Step) bool { return f.Cause == cause }) {
 			continue
 		}
 		for i := range faults {
-			if faults[i].cause != finding.StartCrash {
-				faults[i].cause = cause
+			if faults[i].Cause != finding.StartCrash {
+				faults[i].Cause = cause
 			}
 		}
 		return
@@ -139,12 +139,12 @@ type comparison struct {
 
 // addDifference records a fault for a value at path that differs between the file and what the kubelet expects.
 func (c *comparison) addDifference(cause finding.Row, path string, file, machine any) {
-	c.faults = append(c.faults, Step{cause: cause, Error: textDifferent, Path: path, File: fmt.Sprint(file), Machine: fmt.Sprint(machine)})
+	c.faults = append(c.faults, Step{Cause: cause, Error: textDifferent, Path: path, File: fmt.Sprint(file), Machine: fmt.Sprint(machine)})
 }
 
 // addCrash records that the kubelet would panic on a nil entry at path.
 func (c *comparison) addCrash(path string) {
-	c.faults = append(c.faults, Step{cause: finding.StartCrash, Error: textNil, Path: path})
+	c.faults = append(c.faults, Step{Cause: finding.StartCrash, Error: textNil, Path: path})
 }
 
 // compareNode compares one NUMA node in memory_manager_state with what the kubelet expects, and records the differences
@@ -218,7 +218,7 @@ func (c *comparison) compareTable(id int, memoryType kubelet.ResourceName) {
 // fault keeps the amounts, so that the change can be explained later.
 func (c *comparison) addMemoryChange(cause finding.Row, path string, change MemoryChange) {
 	c.addDifference(cause, path, change.Was, change.Is)
-	c.faults[len(c.faults)-1].memory = change
+	c.faults[len(c.faults)-1].Memory = change
 }
 
 // compareSum records a fault if a computed field of the memory table at path, such as "free", differs between the file

@@ -155,13 +155,13 @@ func (replay *memoryReplay) readAssignment(uid, container string, blocks []kubel
 		}
 		for _, id := range b.NUMAAffinity {
 			if replay.machine[id] == nil {
-				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: blockPath(uid, container, i),
+				replay.faults = append(replay.faults, Step{Cause: finding.MemoryChanged, Path: blockPath(uid, container, i),
 					File: fmt.Sprint(id), Machine: fmt.Sprint(sorted.Keys(replay.machine)),
 					Error: message.AssignedNUMANodeGone.With(uid, container)})
 				return nil
 			}
 			if replay.machine[id].MemoryMap[b.Type] == nil {
-				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: blockPath(uid, container, i),
+				replay.faults = append(replay.faults, Step{Cause: finding.MemoryChanged, Path: blockPath(uid, container, i),
 					File: string(b.Type), Machine: fmt.Sprint(replay.memoryTypes),
 					Error: message.AssignedMemoryGone.With(uid, container)})
 				return nil

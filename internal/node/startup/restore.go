@@ -70,15 +70,12 @@ func (s *start) answerOn(name, policy string) (a *kubelet.Answer, damage string)
 // It returns nil if the kubelet refuses the file, which fails the start. It also returns nil if the answer is unknown,
 // which leaves the start undecided. If the kubelet ignores a part of the file, it records a warning.
 func (s *start) restoreFile(stage, name, policy string, ifMissing any) any {
-	unreadable := s.stopIfUnreadable(stage, name)
+	if s.stopIfUnreadable(stage, name) { // such a file is absent from the input, but need not be missing for the kubelet
+		return nil
+	}
 	if !s.input.exists(name) {
-		if unreadable { // a file that ckpt could not read is absent from the input, but need not be missing for the kubelet
-			return nil
-		}
 		return ifMissing
 	}
-	// A caller of package preflight can supply content for a file that it also lists as unreadable. That content is checked, but the
-	// start stays undecided.
 	answer, damage := s.answerOn(name, policy)
 	switch {
 	case answer == nil:
@@ -104,7 +101,7 @@ func refusalFaults(name string, refusal *kubelet.Answer) (faults []Step) {
 		if refusal.Panics && !strings.HasPrefix(text, "panic: ") {
 			text = "panic: " + text
 		}
-		faults = append(faults, Step{cause: cause, Error: text, Path: name})
+		faults = append(faults, Step{Cause: cause, Error: text, Path: name})
 	}
 	return faults
 }
@@ -116,7 +113,7 @@ func ignoredPathsStep(cause finding.Row, file string, lost []string) Step {
 	if n := len(lost) - limit; n > 0 {
 		ignored += fmt.Sprintf(" and %d more", n)
 	}
-	return Step{OK: true, cause: cause, Path: file, Warning: "the kubelet ignores " + ignored, ignored: ignored}
+	return Step{OK: true, Cause: cause, Path: file, Warning: "the kubelet ignores " + ignored, Ignored: ignored}
 }
 
 // checkFiles fails the start if the kubelet refuses a state file that it reads in this stage. The content is not
@@ -139,7 +136,7 @@ func (s *start) checkDevices() {
 		return
 	}
 	warn := func(text string) {
-		s.addStep(StageDevices, Step{OK: true, cause: finding.DevicesIgnored, Path: DeviceCheckpoint, Warning: text})
+		s.addStep(StageDevices, Step{OK: true, Cause: finding.DevicesIgnored, Path: DeviceCheckpoint, Warning: text})
 	}
 	answer, damage := s.answerOn(DeviceCheckpoint, anyPolicy)
 	switch {

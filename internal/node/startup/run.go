@@ -236,13 +236,13 @@ const MaxFaults = 20
 func (s *start) mayFail(stage string, faults []Step) {
 	for i, st := range faults {
 		st.OK, st.Stage = false, stage
-		if st.cause == (finding.Row{}) {
+		if st.Cause == (finding.Row{}) {
 			if i >= MaxFaults {
 				continue
 			}
-			st.cause = finding.ConfigRefused
+			st.Cause = finding.ConfigRefused
 			if st.Machine != "" { // the value conflicts with this machine, and may be fine on another
-				st.cause = finding.ConfigUnfit
+				st.Cause = finding.ConfigUnfit
 			}
 		}
 		st.Prefix = cmp.Or(st.Prefix, logPrefix(s.release, st))

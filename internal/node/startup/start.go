@@ -180,18 +180,18 @@ type Step struct {
 	File    string `json:"file"`
 	Machine string `json:"machine"`
 
-	// reason is Error without the kubelet's surrounding text. It is empty if there is no such text.
-	reason string
-	// cause is the finding behind an error or a warning, or zero if there is none.
-	cause finding.Row
-	// resource is the type of memory whose reservations do not add up.
-	resource string
+	// Reason is Error without the kubelet's surrounding text. It is empty if there is no such text.
+	Reason string `json:"-"`
+	// Cause is the finding behind an error or a warning, or zero if there is none.
+	Cause finding.Row `json:"-"`
+	// Resource is the type of memory whose reservations do not add up.
+	Resource string `json:"-"`
 	// capacity is what the machine has, such as "1 NUMA node", if a value exceeds that.
 	capacity string
-	// ignored lists the paths in a state file that this kubelet ignores, as Warning prints them.
-	ignored string
-	// memory describes a NUMA node whose total or reserved memory differs from the file. It is zero for other steps.
-	memory MemoryChange
+	// Ignored lists the paths in a state file that this kubelet ignores, as Warning prints them.
+	Ignored string `json:"-"`
+	// Memory describes a NUMA node whose total or reserved memory differs from the file. It is zero for other steps.
+	Memory MemoryChange `json:"-"`
 }
 
 // MemoryChange is a difference in the memory of a NUMA node, in bytes. Was is the value in the file, and Is the current
@@ -201,18 +201,4 @@ type MemoryChange struct {
 	Type          string
 	Was, Is       uint64
 	IsReservation bool // it is the reservation that differs, not the total
-}
-
-// Details are the facts behind a step that package problem needs. Each is a copy of the unexported field of [Step] with
-// the same name, which documents it. Step does not export them, because it is part of the public API.
-type Details struct {
-	Cause                     finding.Row
-	Reason, Resource, Ignored string
-	Memory                    MemoryChange
-}
-
-// DetailsOf returns the facts behind a step, such as its cause, for use by other packages of ckpt. Step keeps these facts
-// in unexported fields, because it is part of the public API.
-func DetailsOf(st Step) Details {
-	return Details{Cause: st.cause, Reason: st.reason, Resource: st.resource, Ignored: st.ignored, Memory: st.memory}
 }

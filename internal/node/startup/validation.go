@@ -43,7 +43,7 @@ var fieldsOfManagers = []string{"topologyManagerPolicy", "topologyManagerScope",
 func (s *start) violations(at config.Moment) (steps []Step) {
 	for _, fault := range s.config.Violations(at, s.input.Machine.CgroupV1) {
 		// Step.File is the offending value, here from the configuration.
-		st := Step{Path: fault.Path, File: fault.Value, Error: fault.Text, reason: fault.Reason}
+		st := Step{Path: fault.Path, File: fault.Value, Error: fault.Text, Reason: fault.Reason}
 		// The value is valid in itself, and conflicts only with this machine. So the step names the machine's cgroup
 		// version instead of the value.
 		if fault.Path == "failCgroupV1" {
@@ -138,7 +138,7 @@ func validateReservedMemory(list []MemoryReservation) (groups []faultGroup) {
 			addFault := func(format string, args ...any) {
 				text := fmt.Sprintf(format, args...)
 				ofType = append(ofType, Step{Path: fmt.Sprintf("reservedMemory[%d].limits.%s", i, name), File: limit,
-					Error: "invalid configuration: " + text, reason: text})
+					Error: "invalid configuration: " + text, Reason: text})
 			}
 			if name != resourceMemory && !strings.HasPrefix(name, hugepagesPrefix) {
 				addFault("the limit type %q for NUMA node %d is not supported, only [memory hugepages-<HugePageSize>] is accepted",

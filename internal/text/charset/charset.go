@@ -1,13 +1,13 @@
-// Package charset turns text into plain UTF-8 that Windows editors and PowerShell have saved in UTF-16, or with a byte
-// order mark.
+// Package charset turns text into plain UTF-8 that Windows editors and PowerShell have saved with a byte order mark,
+// in UTF-8 or UTF-16.
 //
 // It is for files that only ckpt reads, such as a list of pods. A file that the kubelet reads is judged as it is, and
 // [Detect] only names the cause if the kubelet refuses it.
 package charset
 
 import (
-	"bufio"
 	"bytes"
+	"errors"
 	"io"
 
 	"golang.org/x/text/encoding/unicode"
@@ -56,34 +56,22 @@ func isASCII(high, low byte) bool { return high == 0 && '\t' <= low && low < 0x8
 // IsUTF16 reports whether e is UTF-16 in either byte order.
 func (e Encoding) IsUTF16() bool { return e == UTF16LE || e == UTF16BE }
 
-// NewReader returns a reader of src as UTF-8 without a byte order mark. Invalid UTF-16 becomes U+FFFD; all other
-// bytes pass unchanged.
+// NewReader returns a reader of src as UTF-8 without a byte order mark. Text without a mark passes unchanged.
 func NewReader(src io.Reader) io.Reader {
-	in := bufio.NewReader(src)
-	head, err := in.Peek(headSize)
-	if err != nil && err != io.EOF { // Peek has consumed the error
-		return io.MultiReader(bytes.NewReader(head), failedReader{err})
-	}
-	switch Detect(head) {
-	case MarkedUTF8:
-		in.Discard(len(utf8Mark))
-	case UTF16LE:
-		return transform.NewReader(in, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder())
-	case UTF16BE:
-		return transform.NewReader(in, unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder())
-	}
-	return in
+	return transform.NewReader(src, unicode.BOMOverride(transform.Nop))
 }
 
-type failedReader struct{ err error }
-
-func (r failedReader) Read([]byte) (int, error) { return 0, r.err }
-
-// Decode is [NewReader] for text in memory. It returns plain text itself, not a copy.
+// Decode is [NewReader] for text in memory.
 func Decode(text []byte) []byte {
-	if Detect(text) == Plain {
-		return text
-	}
-	decoded, _ := io.ReadAll(NewReader(bytes.NewReader(text))) // neither memory nor the decoders fail
+	decoded, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), text) // invalid UTF-16 becomes U+FFFD, and is no error
 	return decoded
+}
+
+// Cause returns the error to report if decoded text could not be parsed. That is normally parseErr. For UTF-16 without a
+// byte order mark, which is not decoded, the error names the encoding.
+func Cause(decoded []byte, parseErr error) error {
+	if Detect(decoded).IsUTF16() {
+		return errors.New("the text is UTF-16 without a byte order mark; convert it to UTF-8 first")
+	}
+	return parseErr
 }

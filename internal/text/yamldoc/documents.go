@@ -30,15 +30,19 @@ type Document struct {
 	Duplicates []string
 }
 
-// ReadAll reads every document of a text that a person supplies: YAML, or JSON values in a row, in any encoding of
-// package charset. Empty documents are left out.
+// ReadAll reads every document of a text that a person supplies: YAML, or JSON values in a row, with or without a byte
+// order mark. Empty documents are left out.
 func ReadAll(text []byte) ([]Document, error) {
 	text = charset.Decode(text)
 	documents, jsonErr := readJSON(text)
 	if jsonErr == nil || jsonErr == errTooDeep {
 		return documents, jsonErr
 	}
-	return readYAML(text) // which may start with a brace too, and whose errors have line numbers
+	documents, err := readYAML(text) // which may start with a brace too, and whose errors have line numbers
+	if err != nil {
+		return documents, charset.Cause(text, err)
+	}
+	return documents, nil
 }
 
 func readJSON(text []byte) (documents []Document, err error) {

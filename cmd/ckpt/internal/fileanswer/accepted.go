@@ -5,7 +5,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -40,7 +39,7 @@ func (b *builder) describeAccepted() {
 		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanReadWithoutGates() + b.scopeSuffix())
 	}
 	b.answer.Notes = append(b.answer.Notes, r.notesOnGates()...)
-	if refusal := remedy.RefusalOf(b.Fix); refusal != nil { // the named release loses something, and a conversion cannot prevent that
+	if refusal := b.Fix.Refusal; refusal != nil { // the named release loses something, and a conversion cannot prevent that
 		b.addNote(refusal.Cause + "; to avoid the loss, drain the node first")
 	}
 	if r.askedAllReleases {

@@ -71,18 +71,18 @@ func TestWrap(t *testing.T) {
 }
 
 func TestTable(t *testing.T) {
-	table := Table{Columns: "lrlp", Indent: 2}
+	table := Table{Columns: "lrlp"}
 	table.Head("NODE", "CPUS", "FILE", "PROBLEM")
 	table.Row("node-03", "8", "/var/lib/kubelet/cpu_manager_state", "it is corrupt, and the machine has less memory")
 	table.Row("n\n", "128", "-")
 	table.Row("node-05", "16", "", "")
 	p := New(80, false)
 	p.Table(&table)
-	want := `  NODE     CPUS  FILE                                PROBLEM
-  node-03     8  /var/lib/kubelet/cpu_manager_state  it is corrupt, and the
-                                                     machine has less memory
-  n\x0a     128  -
-  node-05    16
+	want := `NODE     CPUS  FILE                                PROBLEM
+node-03     8  /var/lib/kubelet/cpu_manager_state  it is corrupt, and the
+                                                   machine has less memory
+n\x0a     128  -
+node-05    16
 `
 	if diff := cmp.Diff(want, text(p)); diff != "" {
 		t.Error(diff)

@@ -15,7 +15,6 @@ type Table struct {
 	// Columns has a letter for each column: l aligns its cells left, and r aligns them right.
 	// The last column may be p, for prose that wraps.
 	Columns string
-	Indent  int
 
 	head []Span
 	rows [][]Span
@@ -67,7 +66,7 @@ func (p *Page) Table(t *Table) {
 
 // HasRoomFor reports whether the terminal is as wide as the table, or there is no terminal.
 func (p *Page) HasRoomFor(t *Table) bool {
-	total := t.Indent - gap // the first column has no gap before it
+	total := -gap // the first column has no gap before it
 	for _, width := range t.widths() {
 		if width > 0 {
 			total += gap + width
@@ -96,7 +95,7 @@ func (t *Table) widths() []int {
 // writeTableRow writes one row, with each cell padded to the width of its column. Columns of width 0 are skipped. A
 // column of type 'r' is aligned right. A column of type 'p' is prose: its text is wrapped, and it ends the row.
 func (p *Page) writeTableRow(t *Table, widths []int, cells []Span) {
-	line := []Span{{Text: strings.Repeat(" ", t.Indent)}}
+	var line []Span
 	gapBefore := 0 // the first visible column has none
 	for i, cell := range cells {
 		if widths[i] == 0 {

@@ -13,19 +13,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Outcome says whether the kubelet will start and running pods keep their assignments.
-type Outcome int
-
-// The outcomes. Their values are the command's exit codes.
-const (
-	Good    = Outcome(assess.Good) // it starts, and pods keep their assignments
-	Bad     = Outcome(assess.Bad)
-	Unknown = Outcome(assess.Unknown)
-)
-
-// Told is the answer for one kubelet release in words: a sentence, and the labelled rows below it.
-type Told struct {
-	Outcome Outcome
+// releaseAnswer is the answer for one kubelet release in words: a sentence, and the labelled rows below it.
+type releaseAnswer struct {
+	Outcome assess.Outcome
 	// Stops is set if the kubelet does not start. Unseen is set if the machine is not known.
 	Stops, Unseen bool
 	Release       string
@@ -35,7 +25,6 @@ type Told struct {
 	Sentence string
 	Rows     []page.Row
 
-	// These fields are zero in a Told that a caller has built.
 	fullSentence   string   // Sentence with all its reasons
 	reason         string   // the one reason that Sentence gives, if the outcome is bad
 	next           string   // the step that gets missing evidence
@@ -44,28 +33,15 @@ type Told struct {
 	fixSummary     string   // the main step of the fix, in a few words
 	noteOnFix      string   // what can undo an edit that the steps advise
 	noteRows       int      // how many of the last Rows are notes
-	group          int      // equal for releases whose answers are printed as one; counted from 1
+	group          int      // equal for releases whose answers are printed as one
 	podListCommand string   // the command that repeats the check with a list of pods
 	unchecked      string   // the devices that a good answer does not cover
 	startIsUnknown bool     // it is not known whether the kubelet starts
 }
 
-// isLike reports whether the answers for two kubelet releases say the same, so that they can be printed as one, as in
-// "kubelets 1.34–1.36 will start".
-func (t Told) isLike(other Told) bool {
-	if t.group != other.group || t.Outcome != other.Outcome || t.Sentence != other.Sentence {
-		return false
-	}
-	// AnswerOf has already compared its answers, and given the same group number to those that are alike. Their rows may
-	// still differ, by naming different releases. A Told that another program has built has no group number, so its rows
-	// must be equal.
-	hasGroup := t.group > 0
-	return hasGroup || slices.Equal(t.Rows, other.Rows)
-}
-
 // toldOf puts the answer for one release into words: its sentence, and rows labelled cause, impact, fix, then, next
 // and note.
-func toldOf(a *assess.Answer) Told {
+func toldOf(a *assess.Answer) releaseAnswer {
 	var rows, notes output.Rows
 	rows.Add("cause", a.Causes...)
 	rows.Add("impact", a.Costs...)
@@ -79,9 +55,9 @@ func toldOf(a *assess.Answer) Told {
 	}
 	notes.Add("note", a.Notes...)
 	machineIsUnknown := a.Gap != nil && a.Gap.Part == gap.Machine
-	return Told{
+	return releaseAnswer{
 		Release:        a.Release,
-		Outcome:        Outcome(a.Outcome),
+		Outcome:        a.Outcome,
 		Stops:          a.Stops,
 		Unseen:         machineIsUnknown,
 		Sentence:       a.Sentence,
@@ -114,17 +90,18 @@ func AnswerOf(r *assess.Result) NodeAnswer {
 		return a
 	}
 	a.OwnUnknown = r.AnyRelease // the node's own release is unknown, so r has an answer for each release
-	a.Preflight = Preflight{
+	a.simulation = simulation{
 		Report: r.Report,
 		Plan:   r.Options.Settings, // the changes of --set
 		Now:    r.Unchanged,        // the simulated starts without those changes
 		Files:  sorted.Keys(r.Snapshot.Files),
 	}
+	a.main = toldOf(r.Main)
 	for i := range r.Answers {
 		a.Answers = append(a.Answers, r.Answers[i].Start)
 		t := toldOf(&r.Answers[i])
-		// Releases with like answers get the same group number, and are printed together. 0 would mean no group.
-		t.group = firstLikeAnswer(r.Answers, i) + 1
+		// Releases with like answers get the same group number, and are printed together.
+		t.group = firstLikeAnswer(r.Answers, i)
 		a.Told = append(a.Told, t)
 	}
 	return a
@@ -196,35 +173,21 @@ func (a *NodeAnswer) warningHints() (hints []string) {
 }
 
 // mainAnswer returns the answer that decides the node's outcome. A node has one answer for each kubelet release that
-// was checked, and the assessment normally says which is the main one.
+// was checked, and the assessment says which is the main one.
 //
-// A NodeAnswer that another program has built has no assessment. The main answer is then the one with the worst
-// outcome, and the last of them if several are equally bad. If there are no answers, as when access was denied, the
-// result has only the outcome Unknown.
-func (a *NodeAnswer) mainAnswer() Told {
-	if a.result != nil && a.Denied == "" {
-		return toldOf(a.result.Main)
-	}
+// If there are no answers, as when access was denied, the result has only the outcome Unknown.
+func (a *NodeAnswer) mainAnswer() releaseAnswer {
 	if len(a.Told) == 0 {
-		return Told{Outcome: Unknown}
+		return releaseAnswer{Outcome: assess.Unknown}
 	}
-	worst := a.Told[0]
-	for _, told := range a.Told[1:] {
-		outcome := assess.Outcome(told.Outcome)
-		if assess.Worse(assess.Outcome(worst.Outcome), outcome) == outcome {
-			worst = told
-		}
-	}
-	return worst
+	return a.main
 }
 
 // overallOutcome returns the node's outcome, which is at best unknown if part of the input was not read.
 func (a *NodeAnswer) overallOutcome() assess.Outcome {
-	var outcome assess.Outcome
+	outcome := a.mainAnswer().Outcome
 	if a.result != nil { // the assessment also covers what is not part of one release's answer, such as warnings with --strict
 		outcome = a.result.Outcome
-	} else {
-		outcome = assess.Outcome(a.mainAnswer().Outcome)
 	}
 	if a.Undecided != "" {
 		return assess.Worse(outcome, assess.Unknown)
@@ -235,5 +198,5 @@ func (a *NodeAnswer) overallOutcome() assess.Outcome {
 // isBadOnlyByWarnings reports whether the node counts as bad only because it has warnings. With --strict, for example,
 // a warning makes the overall outcome bad, although the answer for the kubelet's start is not.
 func (a *NodeAnswer) isBadOnlyByWarnings() bool {
-	return a.overallOutcome() == assess.Bad && a.mainAnswer().Outcome != Bad
+	return a.overallOutcome() == assess.Bad && a.mainAnswer().Outcome != assess.Bad
 }

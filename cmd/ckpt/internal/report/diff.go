@@ -298,7 +298,7 @@ func formatChange(what, old, now string) string {
 type fact struct {
 	what, value string
 	bytes       uint64
-	devices     []Devices
+	devices     []assignedDevices
 }
 
 // containerFacts returns the CPUs, memory, devices and requests of each container as labelled values for a diff.
@@ -373,7 +373,7 @@ func diffFacts(a, b []fact) (lines []string) {
 // describeChange returns a line such as "LABEL OLD → NEW", or "" if the fact has not changed. For an amount of memory,
 // the line says how much more or less there is.
 func (f fact) describeChange(now fact) string {
-	isShortened := func(d Devices) bool { return words.IsLong(d.IDs) }
+	isShortened := func(d assignedDevices) bool { return words.IsLong(d.IDs) }
 	if slices.ContainsFunc(f.devices, isShortened) || slices.ContainsFunc(now.devices, isShortened) {
 		removed, added := devicesOnlyIn(f.devices, now.devices), devicesOnlyIn(now.devices, f.devices)
 		if removed == nil && added == nil {
@@ -397,7 +397,7 @@ func (f fact) describeChange(now fact) string {
 }
 
 // devicesOnlyIn returns the devices in all that others does not have with the same resource, claim and NUMA node.
-func devicesOnlyIn(all, others []Devices) (only []Devices) {
+func devicesOnlyIn(all, others []assignedDevices) (only []assignedDevices) {
 	for _, d := range all {
 		inOthers := map[string]bool{}
 		for _, other := range others {

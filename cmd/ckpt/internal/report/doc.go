@@ -1,11 +1,8 @@
-// Package report prints the command's answers, and is not meant for import. It prints sentences and tables for people, and JSON,
+// Package report prints the command's answers. It prints sentences and tables for people, and JSON,
 // TSV, Prometheus metrics or a line for node-problem-detector. The answer for a node comes from package assess.
 //
-// What it exports keeps working, but it gets no new names.
-//
 // It opens no file, and reads no environment and no clock: the same values and options
-// give the same bytes. Package assess decides the outcome for a node; [Start] and the other
-// adapters for older callers forward to it.
+// give the same bytes. Package assess decides the outcome for a node.
 //
 // What is promised:
 //

@@ -28,7 +28,7 @@ func TestClaimAfterAMissingOneKeepsItsName(t *testing.T) {
 }
 
 func TestRequestsWithoutLimits(t *testing.T) {
-	holder := Holder{Requests: map[string]string{"cpu": "2"}}
+	holder := assignee{Requests: map[string]string{"cpu": "2"}}
 	if got := holder.describeRequests(); got != "cpu 2" {
 		t.Errorf("got %q, want %q", got, "cpu 2")
 	}

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/page"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
@@ -24,7 +24,7 @@ type File struct {
 	// Driver is set if the file is the checkpoint of a DRA driver.
 	Driver *dradriver.Checkpoint
 	// StateFile is set if a checkpoint.State has written the file.
-	StateFile *StateFile
+	StateFile *programState
 	// Explanations say what may have damaged the file, the best first.
 	Explanations []kubelet.Explanation
 	// Pasted are the state files within a file that was pasted or re-saved.
@@ -38,11 +38,8 @@ type File struct {
 	// OnNode is set if the file was checked as part of its node. That result then decides the outcome.
 	OnNode *assess.Result
 
-	attachment
+	judgement.Details
 }
-
-// attachment keeps the name of the embedded field unexported.
-type attachment = fileanswer.Attachment
 
 // Failure is why a file could not be judged.
 type Failure struct {

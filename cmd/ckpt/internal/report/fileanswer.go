@@ -9,21 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/page"
 	"github.com/kubeckpt/ckpt/internal/judgement"
-	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
-
-// Sentence returns the first line of the answer for a file without its node, and the style of that line.
-func (f File) Sentence() (page.Style, string) {
-	a := f.answer(Options{}, brief)
-	return styleOf(&a), f.firstLine(&a)
-}
-
-// Cause puts the explanation e of a broken file of this kind into words, such as "the CPUs of container worker in pod
-// prod/dpdk-7x changed from 8,10,12 to 8,10,13". pod gives the name of a pod by its UID, or "".
-func Cause(e kubelet.Explanation, kind kubelet.Kind, pod func(uid string) string) string {
-	return edits.File{Kind: kind, PodName: pod}.Cause(e)
-}
 
 // detail says how much an answer shows: verify is brief, and explain is detailed.
 type detail bool
@@ -35,7 +22,7 @@ func (f File) facts() *fileanswer.File {
 	facts := &fileanswer.File{State: f.StateFile.summary(), IsLog: f.isOnlyALog(), OnNode: f.OnNode != nil}
 	facts.File = judgement.File{
 		Name: f.Name, Verdict: f.Verdict, Driver: f.Driver, IsProgramState: f.StateFile != nil, Readable: f.Readable,
-		Details: *fileanswer.DetailsOf(&f.attachment),
+		Details: f.Details,
 	}
 	facts.FitsNode = f.OnNode != nil && f.OnNode.Outcome == assess.Good
 	if f.Failure != nil {

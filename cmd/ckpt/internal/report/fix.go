@@ -18,25 +18,21 @@ import (
 
 // Fix describes a run of ckpt fix, for a node or for single files: its plan, and how much of that was carried out.
 type Fix struct {
-	// Assessment is the plan for a node. It is nil for a fix of single files. A caller can set Node, with its Plan, instead.
+	// Assessment is the plan for a node. It is nil for a fix of single files.
 	Assessment *assess.Fix
-	Node       *Start
 	Files      []Fixed
 	// Stop and Start say whether the fix stops the kubelet's unit before it writes, and starts the unit afterwards.
 	Stop, Start bool
-	Down        bool // somebody else has stopped the unit, so it stays stopped
 	Undo        bool // the files are restored to their state before the last fix
 	DryRun      bool
 	Refused     bool // the plan would harm pods, verify advises something else, or the user declined
 	Written     bool // the files were written, and not only planned
 
 	// Services are the kubelet's unit and the units that stop with it. The default is kubelet.service.
-	// StartCommand starts them.
-	Services     []string
-	StartCommand string
-	// Obstacle says what keeps the unit from starting, or is empty. Remedy is the command that removes the obstacle.
-	Obstacle, Remedy string
-	Resume           bool // an earlier fix did not get the kubelet running
+	Services []string
+	// Obstacle says what keeps the unit from starting, or is empty.
+	Obstacle string
+	Resume   bool // an earlier fix did not get the kubelet running
 	// Active is set if the unit was started and stayed up. Running is set if its kubelet was seen to load the files.
 	Active, Running bool
 	Err             error // why the fix did not finish
@@ -72,7 +68,7 @@ func writeGroup(p *page.Page, group releaseGroup, rows []page.Row) {
 // WritePlan writes the node's answer and the steps of the fix: what is stopped, changed, lost and started. For a node
 // whose fix is refused or has nothing to do, it writes what verify would.
 func WritePlan(w io.Writer, f Fix, o Options) error {
-	node := f.nodeAssessment() // nil for an undo, and for a fix of single files
+	node := f.Assessment // nil for an undo, and for a fix of single files
 	nothingToDo := len(f.Files) == 0 && !f.Start
 	if node != nil && (f.Refused || nothingToDo) {
 		return f.writeWithoutPlan(w, node, o)
@@ -142,9 +138,6 @@ func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 	} else {
 		answer := AnswerOf(node.Before)
 		answer.writeText(p)
-		var rows output.Rows
-		rows.Add("next", f.startHint())
-		p.Rows(rows...)
 	}
 	var rows output.Rows
 	f.addImpact(&rows, nil /* node */) // the answer above has already named the node's losses
@@ -158,7 +151,7 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 	var ofNode []Fixed
 	for _, c := range f.Files {
 		var note output.Rows
-		note.Add("note", remedy.NoteOf(c.Change))
+		note.Add("note", c.Change.Note)
 		switch {
 		case c.Left != "":
 			c.writeRefusal(p, o)
@@ -166,7 +159,7 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 			rows.Add("change", c.File+": delete the file, because it did not exist before the last "+f.whatIsUndone())
 		case f.Undo:
 			rows.Add("change", c.File+": restore the version from before the last "+f.whatIsUndone())
-		case c.Steps == nil && remedy.LacksNode(c.Change):
+		case c.Steps == nil && c.Change.LacksNode:
 			p.Answer(page.Good, c.File+": nothing to fix (not checked against a node).", note...)
 		case c.Steps == nil: // the plan has no change for this file
 			p.Answer(page.Good, c.File+": nothing to fix.", note...)
@@ -185,7 +178,7 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 }
 
 func (f *Fix) undoesMigration() bool {
-	return len(f.Files) > 0 && remedy.UndoesMigration(f.Files[0].Change)
+	return len(f.Files) > 0 && f.Files[0].Change.UndoesMigration
 }
 
 func (f *Fix) whatIsUndone() string {
@@ -196,7 +189,7 @@ func (f *Fix) whatIsUndone() string {
 }
 
 func (c *Fixed) writeRefusal(p *page.Page, o Options) {
-	refusal := cmp.Or(remedy.RefusalOf(c.Change), &remedy.Refusal{Condition: c.Left})
+	refusal := cmp.Or(c.Change.Refusal, &remedy.Refusal{Condition: c.Left})
 	var rows output.Rows
 	rows.Add("cause", refusal.Cause)
 	if refusal.CutShort {
@@ -266,30 +259,7 @@ func (f *Fix) writeUndoProblems(p *page.Page) {
 	}
 }
 
-// startCommand returns f.StartCommand, or by default the systemctl command that starts the kubelet.
-func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo systemctl start kubelet") }
-
-// startHint returns the advice to start a kubelet that somebody else has stopped, or "" if there is none. For a node, the
-// installed kubelet must be safe to start.
-func (f *Fix) startHint() string {
-	if !f.Down || f.Obstacle != "" {
-		return ""
-	}
-	node := f.nodeAssessment()
-	switch {
-	case node == nil:
-		return "the kubelet is stopped; check the whole node with ckpt verify, and then run: " + f.startCommand()
-	case node.After.SparesRunningPods() && !node.Planned:
-		return f.startCommand()
-	}
-	return ""
-}
-
-// writeBlocked writes that an obstacle kept the kubelet from being started. If f has a Remedy, it adds the commands that remove
-// the obstacle and start the kubelet. The given rows follow.
+// writeBlocked writes that an obstacle kept the kubelet from being started. The given rows follow.
 func (f *Fix) writeBlocked(p *page.Page, rows []page.Row) {
-	if f.Remedy != "" {
-		rows = append([]page.Row{{Label: "fix", Text: f.Remedy}, {Label: "then", Text: f.startCommand()}}, rows...)
-	}
 	p.Answer(page.Bad, "The kubelet was not started: "+f.Obstacle+".", rows...)
 }

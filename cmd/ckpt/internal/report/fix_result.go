@@ -16,7 +16,7 @@ import (
 // writeForecast writes the answer that a node would get after the plan of a dry run. It writes nothing without a node
 // or changes, or if the fix was refused or failed.
 func (f *Fix) writeForecast(w io.Writer, o Options) error {
-	node := f.nodeAssessment()
+	node := f.Assessment
 	if node == nil || len(f.Files) == 0 || f.Refused || f.Err != nil {
 		return nil
 	}
@@ -24,7 +24,7 @@ func (f *Fix) writeForecast(w io.Writer, o Options) error {
 	after := decidingGroupOf(node.After)
 	after.subject = "After this fix, " + after.subject
 	var rows []page.Row // if problems remain, only the sentence is printed, since the plan has listed their impact
-	if after.Outcome == Good {
+	if after.Outcome == assess.Good {
 		rows = after.Rows
 	}
 	writeGroup(p, after, rows)
@@ -42,7 +42,7 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 		return nil
 	}
 	p := o.newPage()
-	node := f.nodeAssessment()
+	node := f.Assessment
 	kubeletRows, backups := f.kubeletStatusRows(), f.backupRows()
 	done := "Done: " + f.whatWasDone() + "."
 	nodeHasNoFault := node == nil || node.After.Outcome == assess.Good
@@ -97,8 +97,6 @@ func (f *Fix) kubeletStatusRows() (rows output.Rows) {
 		rows.Add("now", "the kubelet is running")
 	case f.Active:
 		rows.Add("now", "the kubelet's service is active, but its sockets were not found")
-	default:
-		rows.Add("next", f.startHint())
 	}
 	return rows
 }
@@ -134,7 +132,7 @@ func (f *Fix) whatWasDone() string {
 	switch {
 	case written != nil && f.Undo:
 		done = append(done, "restored "+page.And(written...))
-	case len(written) > 2 && f.nodeAssessment() != nil: // the plan has listed them
+	case len(written) > 2 && f.Assessment != nil: // the plan has listed them
 		done = append(done, "wrote "+page.Count(len(written), "file", "files"))
 	case written != nil:
 		done = append(done, "wrote "+page.And(written...))
@@ -179,11 +177,11 @@ func WriteFixJSON(w io.Writer, f Fix, _ Options) error {
 	} else {
 		out.Error = f.Obstacle // what keeps the kubelet's service from starting, if anything does
 	}
-	if node := f.nodeAssessment(); node != nil {
+	if node := f.Assessment; node != nil {
 		out.Impact = slices.Concat(out.Impact, node.Pitfalls())
 	}
 	// The simulated starts before and after the fix are given only if the node's release is known.
-	if node := f.nodeAssessment(); node != nil && !node.Before.AnyRelease {
+	if node := f.Assessment; node != nil && !node.Before.AnyRelease {
 		out.Release, out.Before, out.After = node.Before.Main.Release, &node.Before.Main.Start, &node.After.Main.Start
 	}
 	for _, c := range f.Files {

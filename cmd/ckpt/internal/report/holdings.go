@@ -16,13 +16,13 @@ import (
 
 // Holdings are the assignments of CPUs, memory and devices in one state file, or in all files of a node.
 type Holdings struct {
-	Holders []*Holder `json:"holders"`
+	Holders []*assignee `json:"holders"`
 	// Shared are the CPUs of all pods that have no exclusive ones. Some of them may be
 	// Reserved, which never become exclusive.
-	Shared   string     `json:"sharedCPUs"`
-	Reserved string     `json:"reservedCPUs"`
-	NUMA     []NUMANode `json:"numa"`
-	Plugins  []Plugin   `json:"plugins"`
+	Shared   string         `json:"sharedCPUs"`
+	Reserved string         `json:"reservedCPUs"`
+	NUMA     []numaHoldings `json:"numa"`
+	Plugins  []pluginCounts `json:"plugins"`
 	// cpusKnown is set if a CPU state file was read.
 	cpusKnown   bool
 	machine     *machine.Machine // nil if the machine is unknown
@@ -35,14 +35,14 @@ type Holdings struct {
 	observed      *assess.Result // nil if only the files are known
 }
 
-// Holder is a container, or a pod as a whole, and its assignments.
-type Holder struct {
+// assignee is a container, or a pod as a whole, and its assignments.
+type assignee struct {
 	Pod       string            `json:"pod"` // namespace/name, or the UID if that is not known
 	UID       string            `json:"uid"`
 	Container string            `json:"container"` // empty for the pod as a whole
 	CPUs      string            `json:"cpus,omitempty"`
 	Memory    []kubelet.Block   `json:"memory,omitempty"`
-	Devices   []Devices         `json:"devices,omitempty"`
+	Devices   []assignedDevices `json:"devices,omitempty"`
 	Requests  map[string]string `json:"requests,omitempty"`
 	Limits    map[string]string `json:"limits,omitempty"`
 	// Status is "running", "ended", "not running" or "gone". It is empty if that is unknown.
@@ -51,28 +51,28 @@ type Holder struct {
 	NotStarted bool `json:"notStarted,omitempty"`
 }
 
-// Devices are the devices that a holder has of one plugin's resource or, through a claim, from one DRA driver.
-type Devices struct {
+// assignedDevices are the devices that a holder has of one plugin's resource or, through a claim, from one DRA driver.
+type assignedDevices struct {
 	Resource string   `json:"resource"`
 	Claim    string   `json:"claim,omitempty"` // namespace/name
 	NUMA     *int64   `json:"numa,omitempty"`  // nil if there is none, or it is not known
 	IDs      []string `json:"ids"`
 }
 
-// NUMANode is one NUMA node: its CPUs if the machine is known, its memory if the memory
+// numaHoldings is one NUMA node: its CPUs if the machine is known, its memory if the memory
 // manager tracks it.
-type NUMANode struct {
+type numaHoldings struct {
 	ID        int                                           `json:"id"`
 	CPUs      string                                        `json:"cpus"`
 	Exclusive string                                        `json:"exclusiveCPUs"`
 	Reserved  string                                        `json:"reservedCPUs"`
 	Shared    string                                        `json:"sharedCPUs"` // without the reserved CPUs
 	Memory    map[kubelet.ResourceName]*kubelet.MemoryTable `json:"memory,omitempty"`
-	Devices   []NUMADevices                                 `json:"devices,omitempty"`
+	Devices   []numaDevices                                 `json:"devices,omitempty"`
 }
 
-// Plugin is how many devices a plugin has registered, and how many are assigned.
-type Plugin struct {
+// pluginCounts is how many devices a plugin has registered, and how many are assigned.
+type pluginCounts struct {
 	Resource   string `json:"resource"`
 	Registered int    `json:"registered"`
 	Held       int    `json:"held"`
@@ -102,21 +102,21 @@ func withNamesFromFiles(contents []any, fallback func(uid string) string) func(u
 // contents are the decoded files, as in the field Content of kubelet.Verdict. name gives the name of a pod by its UID,
 // or "". machine is nil if it is not known. reserved is the cpuset that the kubelet keeps for the system.
 func HoldingsOf(contents []any, name func(uid string) string, machine *machine.Machine, reserved string) Holdings {
-	h := Holdings{Holders: []*Holder{}, Reserved: reserved, NUMA: []NUMANode{}, Plugins: []Plugin{}, machine: machine}
+	h := Holdings{Holders: []*assignee{}, Reserved: reserved, NUMA: []numaHoldings{}, Plugins: []pluginCounts{}, machine: machine}
 	name = withNamesFromFiles(contents, name)
-	byContainer := map[[2]string]*Holder{} // by pod UID and container name
-	findOrAddHolder := func(uid, container string) *Holder {
+	byContainer := map[[2]string]*assignee{} // by pod UID and container name
+	findOrAddHolder := func(uid, container string) *assignee {
 		key := [2]string{uid, container}
 		if byContainer[key] == nil {
-			byContainer[key] = &Holder{Pod: cmp.Or(name(uid), uid), UID: uid, Container: container}
+			byContainer[key] = &assignee{Pod: cmp.Or(name(uid), uid), UID: uid, Container: container}
 			h.Holders = append(h.Holders, byContainer[key])
 		}
 		return byContainer[key]
 	}
-	nodes := map[int]*NUMANode{}
-	findOrAddNode := func(id int) *NUMANode {
+	nodes := map[int]*numaHoldings{}
+	findOrAddNode := func(id int) *numaHoldings {
 		if nodes[id] == nil {
-			nodes[id] = &NUMANode{ID: id}
+			nodes[id] = &numaHoldings{ID: id}
 		}
 		return nodes[id]
 	}
@@ -139,7 +139,7 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *machine.M
 			h.Plugins = append(h.Plugins, pluginsOf(c)...)
 		}
 	}
-	slices.SortFunc(h.Holders, func(a, b *Holder) int {
+	slices.SortFunc(h.Holders, func(a, b *assignee) int {
 		return cmp.Or(cmp.Compare(a.Pod, b.Pod), cmp.Compare(a.UID, b.UID), cmp.Compare(a.Container, b.Container))
 	})
 	if machine != nil {
@@ -152,13 +152,13 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *machine.M
 }
 
 // addEntry merges the CPUs, memory, devices, claim and requests of a state file's entry into its holder.
-func addEntry(h *Holder, e holdings.Entry) {
+func addEntry(h *assignee, e holdings.Entry) {
 	h.CPUs = cmp.Or(e.CPUs, h.CPUs)
 	if e.Memory != nil {
 		h.Memory = e.Memory
 	}
 	for numa, ids := range sorted.All(e.DeviceIDs) {
-		d := Devices{Resource: e.Resource, IDs: ids}
+		d := assignedDevices{Resource: e.Resource, IDs: ids}
 		if numa >= 0 { // the file has -1 for devices without a NUMA node
 			d.NUMA = &numa
 		}
@@ -176,7 +176,7 @@ func addEntry(h *Holder, e holdings.Entry) {
 
 // pluginsOf counts the registered, assigned and free devices of each registered resource, sorted by name. An
 // assigned device counts even if it is not registered, so the assigned and free ones can add up to more than are registered.
-func pluginsOf(s *kubelet.DeviceState) (plugins []Plugin) {
+func pluginsOf(s *kubelet.DeviceState) (plugins []pluginCounts) {
 	held := map[string]map[string]bool{}
 	for e := range holdings.Entries(s) {
 		if held[e.Resource] == nil {
@@ -188,14 +188,14 @@ func pluginsOf(s *kubelet.DeviceState) (plugins []Plugin) {
 	}
 	for resource, registered := range sorted.All(s.RegisteredDevices) {
 		free := slices.DeleteFunc(slices.Clone(registered), func(id string) bool { return held[resource][id] })
-		plugins = append(plugins, Plugin{Resource: resource, Registered: len(registered), Held: len(held[resource]), Free: len(free)})
+		plugins = append(plugins, pluginCounts{Resource: resource, Registered: len(registered), Held: len(held[resource]), Free: len(free)})
 	}
 	return plugins
 }
 
 // devicesOfClaim returns the devices that a claim has from one driver, as pool/device or, from old files, as CDI IDs.
-func devicesOfClaim(claim kubelet.Claim, driver string) Devices {
-	d := Devices{Resource: driver, Claim: claim.Namespace + "/" + claim.ClaimName, IDs: []string{}}
+func devicesOfClaim(claim kubelet.Claim, driver string) assignedDevices {
+	d := assignedDevices{Resource: driver, Claim: claim.Namespace + "/" + claim.ClaimName, IDs: []string{}}
 	for _, device := range claim.DriverState[driver].Devices {
 		if device.DeviceName == "" { // kubelets up to 1.30 store only the CDI IDs
 			d.IDs = append(d.IDs, device.CDIDeviceIDs...)
@@ -215,18 +215,18 @@ func formatQuantities(list kubelet.ResourceList) map[string]string {
 }
 
 // classifyCPUs divides the CPUs of each of the machine's NUMA nodes into exclusive, reserved and shared ones, and
-// stores those lists in the NUMANode that nodeByID returns.
+// stores those lists in the numaHoldings that nodeByID returns.
 //
 // A CPU gets the first of those classes that fits. The order matters, because the shared pool in the state file
 // normally includes the reserved CPUs. A CPU that fits no class appears only in the list of all the node's CPUs.
-func (h *Holdings) classifyCPUs(machine *machine.Machine, nodeByID func(int) *NUMANode) {
+func (h *Holdings) classifyCPUs(machine *machine.Machine, nodeByID func(int) *numaHoldings) {
 	for _, m := range machine.Nodes {
 		var all, exclusive, reserved, shared []int
 		for _, core := range m.Cores {
 			for _, cpu := range core.Threads {
 				all = append(all, cpu)
 				switch {
-				case slices.ContainsFunc(h.Holders, func(p *Holder) bool { return cpulist.Contains(p.CPUs, cpu) }):
+				case slices.ContainsFunc(h.Holders, func(p *assignee) bool { return cpulist.Contains(p.CPUs, cpu) }):
 					exclusive = append(exclusive, cpu)
 				case cpulist.Contains(h.Reserved, cpu):
 					reserved = append(reserved, cpu)

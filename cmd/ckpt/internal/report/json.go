@@ -35,7 +35,7 @@ type fileObject struct {
 
 	Owner string `json:"owner,omitempty"` // the program that wrote the file, if that is not the kubelet
 
-	StateFile *StateFile `json:"stateFile,omitempty"`
+	StateFile *programState `json:"stateFile,omitempty"`
 
 	Pasted []fileObject `json:"pasted,omitempty"`
 
@@ -68,7 +68,7 @@ func fileObjectOf(f File, o Options) fileObject {
 	var advice *assess.Answer // has the causes and steps; it stays nil for a node that has no main answer
 	if f.OnNode != nil {
 		ofNode := AnswerOf(f.OnNode)
-		obj.Answer, obj.Notes, advice = ofNode.Line(), f.OnNode.Notes, f.OnNode.Main
+		obj.Answer, obj.Notes, advice = ofNode.line(), f.OnNode.Notes, f.OnNode.Main
 	} else {
 		// Even ckpt explain gets the brief answer here. Its JSON has the details, such as the checksums, in other fields.
 		ofFile := f.answer(o, brief)

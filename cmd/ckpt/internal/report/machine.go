@@ -16,7 +16,6 @@ type Machine struct {
 	machine.Machine
 	NoNUMA bool     // the kernel lists no NUMA node, so each CPU package counts as one
 	Lost   string   // the error that makes the kubelet discard the whole topology, or ""
-	Untold string   // not set or read by ckpt
 	Notes  []string // what was skipped while reading
 }
 

@@ -57,7 +57,7 @@ func newNodeMap(h Holdings) *nodeMap {
 		}
 	}
 	for _, c := range h.Holders {
-		hasPlacedDevice := slices.ContainsFunc(c.Devices, func(d Devices) bool { return d.NUMA != nil })
+		hasPlacedDevice := slices.ContainsFunc(c.Devices, func(d assignedDevices) bool { return d.NUMA != nil })
 		if c.Memory != nil || hasPlacedDevice {
 			m.assignMark(c.UID)
 		}
@@ -145,7 +145,7 @@ func (m *nodeMap) legend() (legend []page.Span) {
 }
 
 // hasHeldMemory reports whether pods have memory or hugepages on the node. The memory manager calls that "reserved".
-func (n NUMANode) hasHeldMemory() bool {
+func (n numaHoldings) hasHeldMemory() bool {
 	for _, t := range n.Memory {
 		if t != nil && t.Reserved > 0 {
 			return true
@@ -221,7 +221,7 @@ func (m *nodeMap) drawThread(p *page.Page, cores []machine.Core, thread, coresPe
 // markConflict if the state file gives it to two pods. Any other CPU is marked as reserved, as shared, or as not listed
 // in the state file.
 func (m *nodeMap) cpuMark(cpu int) page.Span {
-	var holder *Holder
+	var holder *assignee
 	for _, c := range m.Holders {
 		if c.CPUs != "" && cpulist.Contains(c.CPUs, cpu) {
 			if holder != nil && holder.UID != c.UID {
@@ -244,7 +244,7 @@ func (m *nodeMap) cpuMark(cpu int) page.Span {
 
 // drawMemory draws a bar for the memory of NUMA node n, and one for each size of hugepages. Each bar shows who uses that
 // memory, and is followed by the free and the allocatable amount.
-func (m *nodeMap) drawMemory(p *page.Page, n NUMANode) {
+func (m *nodeMap) drawMemory(p *page.Page, n numaHoldings) {
 	for name, t := range n.memoryTables {
 		totalBytes := float64(t.SystemReserved) + float64(t.Reserved) + float64(t.Free)
 		line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-13s  [", name))}
@@ -301,7 +301,7 @@ func (m *nodeMap) memoryBar(segments []memorySegment, totalBytes float64) (bar [
 
 // memoryIsPodLevel reports whether c is a container whose memory is part of its pod's pod-level assignment, and so
 // must not be counted again.
-func (h Holdings) memoryIsPodLevel(c *Holder) bool {
+func (h Holdings) memoryIsPodLevel(c *assignee) bool {
 	return c.Container != "" && len(h.memoryState.PodEntries[c.UID].MemoryBlocks) > 0
 }
 
@@ -350,7 +350,7 @@ func writeLargestPool(p *page.Page, pools []holdings.MemoryPool) {
 func joinNumbers(ids []int) string { return words.And(collections.MapSlice(ids, strconv.Itoa)...) }
 
 // memoryTables yields the node's tables that have any memory, sorted by name, with ordinary memory before hugepages.
-func (n NUMANode) memoryTables(yield func(kubelet.ResourceName, *kubelet.MemoryTable) bool) {
+func (n numaHoldings) memoryTables(yield func(kubelet.ResourceName, *kubelet.MemoryTable) bool) {
 	names := sorted.Keys(n.Memory)
 	if i := slices.Index(names, "memory"); i > 0 {
 		hugepages := slices.Delete(names, i, i+1)

@@ -13,8 +13,8 @@ import (
 // deviceBarWidth is how many devices get a mark each. More are drawn to scale.
 const deviceBarWidth = 16
 
-// NUMADevices are the devices of one plugin's resource on a NUMA node.
-type NUMADevices struct {
+// numaDevices are the devices of one plugin's resource on a NUMA node.
+type numaDevices struct {
 	Resource string   `json:"resource"`
 	Held     []string `json:"held"`
 	// Free is nil if no running kubelet has said where the free devices are.
@@ -86,9 +86,9 @@ func (h *Holdings) findOrAddDevice(resource, id string) *pluginDevice {
 // devicesWhere returns the assigned and free devices for whose NUMA nodes isWanted returns true, grouped by resource.
 // Devices without a NUMA node are left out. The lists of free devices are nil if no running kubelet has said where
 // those are.
-func (h Holdings) devicesWhere(isWanted func(nodes []int) bool) (all []NUMADevices) {
+func (h Holdings) devicesWhere(isWanted func(nodes []int) bool) (all []numaDevices) {
 	for resource, devices := range sorted.All(h.devices) {
-		selected := NUMADevices{Resource: resource, Held: []string{}}
+		selected := numaDevices{Resource: resource, Held: []string{}}
 		if h.reportedNodes != nil {
 			selected.Free = []string{}
 		}
@@ -118,14 +118,14 @@ func (h Holdings) omitsFreeDevices() bool {
 	}
 	onAnyNode := func([]int) bool { return true }
 	drawn := h.devicesWhere(onAnyNode)
-	return slices.ContainsFunc(h.Plugins, func(p Plugin) bool {
-		return p.Free > 0 && slices.ContainsFunc(drawn, func(d NUMADevices) bool { return d.Resource == p.Resource })
+	return slices.ContainsFunc(h.Plugins, func(p pluginCounts) bool {
+		return p.Free > 0 && slices.ContainsFunc(drawn, func(d numaDevices) bool { return d.Resource == p.Resource })
 	})
 }
 
 // summary returns a count of the devices, such as "3 free of 4". If the free devices are not known, it counts only the
 // others, as in "1 assigned".
-func (d NUMADevices) summary() string {
+func (d numaDevices) summary() string {
 	if d.Free == nil {
 		return fmt.Sprintf("%d assigned", len(d.Held))
 	}
@@ -148,7 +148,7 @@ func shrinkToBar(marks []page.Span) []page.Span {
 
 // drawDevices draws a bar for each resource, with a pod's letter for each assigned device and a dot for each free one.
 // If the bar is too short for all devices, it shows a selection of them. The count after the bar always covers all devices.
-func (m *nodeMap) drawDevices(p *page.Page, all []NUMADevices) {
+func (m *nodeMap) drawDevices(p *page.Page, all []numaDevices) {
 	for _, d := range all {
 		var marks []page.Span
 		for _, id := range d.Held {

@@ -113,28 +113,28 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 	row := n.newRow(a, told, path)
 	hasMismatches := a.result != nil && len(a.result.Mismatches) > 0 // containers differ from their assignments
 	runningInit := a.runningInitWarning()
-	if runningInit != nil && told.Outcome != Good {
+	if runningInit != nil && told.Outcome != assess.Good {
 		row.impact = append(slices.Clip(row.impact), runningInit.Message)
 	}
 	// The summary qualifies its "will start" if any good answer is not confirmed by a running kubelet.
 	isConfirmed := a.result != nil && a.result.Main.Basis == assess.ByRunningKubelet
-	if !isConfirmed && (told.Outcome == Good || a.isBadOnlyByWarnings()) {
+	if !isConfirmed && (told.Outcome == assess.Good || a.isBadOnlyByWarnings()) {
 		n.onlySimulated = true
 	}
 	switch {
-	case a.isBadOnlyByWarnings(), told.Outcome == Good && hasMismatches:
+	case a.isBadOnlyByWarnings(), told.Outcome == assess.Good && hasMismatches:
 		n.warned = append(n.warned, row.withWarnings(a.warningMessages(), a.warningHints()))
-	case told.Outcome == Good:
+	case told.Outcome == assess.Good:
 		if runningInit != nil {
 			n.initializing = append(n.initializing, row.withWarnings([]string{runningInit.Message}, []string{runningInit.Hint}))
 		}
 		if len(a.Files) == 0 {
 			n.withoutStateFiles++
 		}
-	case told.Outcome == Unknown && told.Unseen: // the machine is not known, as in a copy without /sys
+	case told.Outcome == assess.Unknown && told.Unseen: // the machine is not known, as in a copy without /sys
 		n.withoutSys++
 		n.nextWithoutSys = told.next
-	case told.Outcome == Unknown:
+	case told.Outcome == assess.Unknown:
 		row.prefix = "unknown: "
 		n.unknown[row.problem] = append(n.unknown[row.problem], row)
 	case told.Stops:
@@ -147,7 +147,7 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 // recordInputNotes records what was missing from the input for one node, such as the specs of its pods. Many nodes tend
 // to lack the same thing, so the summary mentions it once, instead of in the row of each node. told is the node's main
 // answer.
-func (n *Nodes) recordInputNotes(a *NodeAnswer, told Told) {
+func (n *Nodes) recordInputNotes(a *NodeAnswer, told releaseAnswer) {
 	if a.result != nil && a.result.IsPartialSOSReport() {
 		n.hasSOSReport = true
 	}
@@ -170,7 +170,7 @@ func (n *Nodes) recordInputNotes(a *NodeAnswer, told Told) {
 
 // newRow returns the table row for the node at path, whose main answer is told. It also counts the node's name and
 // path, so that nodes that share one can be told apart later.
-func (n *Nodes) newRow(a *NodeAnswer, told Told, path string) nodeRow {
+func (n *Nodes) newRow(a *NodeAnswer, told releaseAnswer, path string) nodeRow {
 	name, source := a.Name, baseName(path)
 	// Host names need not be unique, so the name of the node's directory or archive is added, unless it has the host name in it.
 	if !strings.Contains(strings.ToLower(source), strings.ToLower(name)) {
@@ -195,14 +195,14 @@ func (n *Nodes) newRow(a *NodeAnswer, told Told, path string) nodeRow {
 
 // stepsForTable returns what the table of nodes tells the user to do about a node with the answer t. That is the fix,
 // if t has one. For an unknown answer without a fix, it is the step that finds out more.
-func (a *NodeAnswer) stepsForTable(t Told) []page.Row {
+func (a *NodeAnswer) stepsForTable(t releaseAnswer) []page.Row {
 	var steps output.Rows
 	switch {
 	case len(t.Fix) > 0:
 		steps.Add("fix", t.Fix[0])
 		steps.Add("then", t.Fix[1:]...)
 		steps.Add("note", t.noteOnFix)
-	case t.Outcome != Unknown: // the answer is known and has no fix
+	case t.Outcome != assess.Unknown: // the answer is known and has no fix
 	case a.Denied != "":
 		steps.Add("next", "run ckpt with sudo")
 	case t.next != "":

@@ -19,8 +19,8 @@ func TestTableOfNodesFits(t *testing.T) {
 		var out strings.Builder
 		nodes := NewNodes(&out, Text, Options{Width: terminal})
 		add := func(name, path, problem string, fix ...string) {
-			told := Told{Outcome: Bad, Stops: true, Release: "1.36", Problems: []string{problem}, Fix: fix}
-			if err := nodes.Add(NodeAnswer{Name: name, Told: []Told{told}}, path); err != nil {
+			told := releaseAnswer{Outcome: assess.Bad, Stops: true, Release: "1.36", Problems: []string{problem}, Fix: fix}
+			if err := nodes.Add(NodeAnswer{Name: name, Told: []releaseAnswer{told}, main: told}, path); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -59,9 +59,9 @@ func TestTableOfNodesFits(t *testing.T) {
 func TestTableOfNodesShowsNoFixWithoutItsImpact(t *testing.T) {
 	var out strings.Builder
 	nodes := NewNodes(&out, Text, Options{})
-	told := Told{Outcome: Bad, Stops: true, Release: "1.36", Problems: []string{"CPUs 4-7 are gone"},
+	told := releaseAnswer{Outcome: assess.Bad, Stops: true, Release: "1.36", Problems: []string{"CPUs 4-7 are gone"},
 		Fix: []string{"sudo ckpt fix"}, impact: []string{"3 pods may be rejected"}}
-	if err := nodes.Add(NodeAnswer{Name: "node-1", Told: []Told{told}}, "node-1"); err != nil {
+	if err := nodes.Add(NodeAnswer{Name: "node-1", Told: []releaseAnswer{told}, main: told}, "node-1"); err != nil {
 		t.Fatal(err)
 	}
 	if err := nodes.Close(nil); err != nil {
@@ -90,7 +90,7 @@ func TestTableOfNodesSumsUpALongFix(t *testing.T) {
 		var answer assess.Answer
 		answer.Outcome, answer.Stops, answer.Clauses = assess.Bad, true, []string{"CPUs 4-7 are gone"}
 		answer.Actions, answer.Costs, answer.Fix = fix.actions, fix.impact, []string{"one step", "another step"}
-		if err := nodes.Add(NodeAnswer{Name: "node-1", Told: []Told{toldOf(&answer)}}, "node-1"); err != nil {
+		if err := nodes.Add(NodeAnswer{Name: "node-1", Told: []releaseAnswer{toldOf(&answer)}, main: toldOf(&answer)}, "node-1"); err != nil {
 			t.Fatal(err)
 		}
 		if err := nodes.Close(nil); err != nil {

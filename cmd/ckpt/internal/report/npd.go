@@ -60,7 +60,7 @@ func (n *npdPrinter) summaryLine() string {
 func npdSentence(f File, strict bool) string {
 	if f.OnNode != nil {
 		nodeAnswer := AnswerOf(f.OnNode)
-		return nodeAnswer.Line()
+		return nodeAnswer.line()
 	}
 	f.Name = baseName(f.Name) // the line should be short
 	answer := f.answer(Options{Strict: strict}, brief)

@@ -29,7 +29,7 @@ func (h Holdings) Observed(r *assess.Result) Holdings {
 
 // containerLabel returns the name of the container, or "(whole pod)" for a pod-level holder. The status is added in
 // parentheses, unless it is running or unknown.
-func (c *Holder) containerLabel() string {
+func (c *assignee) containerLabel() string {
 	status := c.statusLabel()
 	switch {
 	case c.Container == "" && status == "":
@@ -44,7 +44,7 @@ func (c *Holder) containerLabel() string {
 
 // statusLabel returns the holder's status in the words of the text output. It returns "" if the status is unknown, and
 // for a running container, which is the normal case.
-func (c *Holder) statusLabel() string {
+func (c *assignee) statusLabel() string {
 	switch {
 	case c.NotStarted:
 		return "not started"
@@ -91,7 +91,7 @@ func (q Who) asksAboutCPUOrNodeOf(m assess.Mismatch) bool {
 // or left the node. If some have ended and others have left, the last of them in h.Holders decides the sentence. For any
 // other CPU it returns "".
 func (h Holdings) explainUnusedCPU(cpu int) string {
-	var lastHolder *Holder
+	var lastHolder *assignee
 	for _, c := range h.Holders {
 		if !cpulist.Contains(c.CPUs, cpu) {
 			continue

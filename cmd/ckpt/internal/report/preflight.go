@@ -11,8 +11,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Preflight is the simulated start of each kubelet release on a node, with the findings and the advice.
-type Preflight struct {
+// simulation is the simulated start of each kubelet release on a node, with the findings and the advice.
+type simulation struct {
 	Answers []startup.Result
 	Report  assess.Report
 	// Plan has the assumed changes of the configuration, as FIELD=VALUE. Now has the starts without those changes.
@@ -26,7 +26,7 @@ type Preflight struct {
 	Undecided string
 }
 
-// preflightObject is the JSON of a Preflight. The names of the fields are a contract.
+// preflightObject is the JSON of a simulation. The names of the fields are a contract.
 type preflightObject struct {
 	Kubelets  []output.Start       `json:"kubelets"`
 	Findings  []kubelet.Finding    `json:"findings"`
@@ -38,14 +38,14 @@ type preflightObject struct {
 	Admission []assess.Readmission `json:"admission,omitempty"`
 }
 
-func (p *Preflight) jsonObject() preflightObject {
+func (p *simulation) jsonObject() preflightObject {
 	return preflightObject{Kubelets: output.Starts(p.Answers),
 		Findings: notNil(p.Report.Findings), Advice: notNil(p.Report.Advice), Admission: p.Report.Admission,
 		Plan: p.Plan, Now: output.Starts(p.Now), Undecided: p.Undecided, Files: notNil(p.Files)}
 }
 
 // preflightProm writes the ckpt_preflight_* gauges in Prometheus' text format.
-func preflightProm(w io.Writer, p Preflight) error {
+func preflightProm(w io.Writer, p simulation) error {
 	starts := newGaugeFamily("ckpt_preflight_starts", "1 if the kubelet of a release would start; 0 if it would not, or if that is uncertain.")
 	info := newGaugeFamily("ckpt_preflight_info", "The stage that the start reaches; always 1.")
 	random := newGaugeFamily("ckpt_preflight_random", "Whether the result of the start depends on chance.")

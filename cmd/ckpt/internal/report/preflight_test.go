@@ -15,7 +15,7 @@ import (
 )
 
 // nasty is a node of which every name is meant to harm a terminal.
-func nasty(t testing.TB) Preflight {
+func nasty(t testing.TB) simulation {
 	t.Helper()
 	const evil = "\x1b[2J\u202epod\n\"\\\u2028"
 	failed := startup.Step{Stage: startup.StageCPUStart, Error: "pod: " + evil + " overlaps", Path: "entries." + evil, File: evil, Machine: strings.Repeat("1,", 400) + "1"}
@@ -32,7 +32,7 @@ func nasty(t testing.TB) Preflight {
 	for range 23 {
 		lost = append(lost, startup.Holder{Pod: evil, CPUs: evil, Memory: map[string]uint64{evil: 1 << 30}, Devices: map[string]int{evil: 3}})
 	}
-	return Preflight{Answers: []startup.Result{f, e, d, c, a, b}, Plan: []string{evil}, Now: []startup.Result{c},
+	return simulation{Answers: []startup.Result{f, e, d, c, a, b}, Plan: []string{evil}, Now: []startup.Result{c},
 		Report: assess.Report{
 			Findings: []kubelet.Finding{{Code: "some-code", Severity: kubelet.SeverityError, Message: evil}, {Code: "other-code", Severity: kubelet.SeverityWarning, Message: evil, Hint: evil}},
 			Advice:   []assess.Advice{{Code: "some-code", File: evil, Do: evil, Instead: []string{evil}, Deleting: evil, Lost: lost}},
@@ -40,12 +40,13 @@ func nasty(t testing.TB) Preflight {
 }
 
 func TestNodeSafety(t *testing.T) {
-	a := NodeAnswer{Preflight: nasty(t), Node: &node.Snapshot{}, Name: "\x1b[2J", Steps: true}
+	a := NodeAnswer{simulation: nasty(t), Node: &node.Snapshot{}, Name: "\x1b[2J", Steps: true}
 	const evil = "\x1b[2J\u202epod\n"
 	for _, answer := range a.Answers {
-		a.Told = append(a.Told, Told{Release: answer.Release, Outcome: Bad, Stops: true, Problems: []string{evil}, Fix: []string{evil},
-			Sentence: " will not start: " + evil, causes: []string{evil}, Rows: []page.Row{{Label: "cause", Text: evil}, {Label: "fix", Text: evil}}})
+		a.Told = append(a.Told, releaseAnswer{Release: answer.Release, Outcome: assess.Bad, Stops: true, Problems: []string{evil}, Fix: []string{evil},
+			Sentence: " will not start: " + evil, fullSentence: " will not start: " + evil, causes: []string{evil}, Rows: []page.Row{{Label: "cause", Text: evil}, {Label: "fix", Text: evil}}})
 	}
+	a.main = a.Told[0]
 	out := map[Format]*bytes.Buffer{}
 	for _, form := range Formats() {
 		out[form] = &bytes.Buffer{}
@@ -80,12 +81,13 @@ func TestNodeSafety(t *testing.T) {
 func TestJoined(t *testing.T) {
 	var a NodeAnswer
 	for _, release := range []string{"1.34", "1.35", "1.36", "1.37"} {
-		told := Told{Release: release, Sentence: " will start."}
+		told := releaseAnswer{Release: release, Sentence: " will start."}
 		if release == "1.35" {
-			told = Told{Release: release, Sentence: " will not start: no.", Outcome: Bad, Stops: true, Problems: []string{"no"}, group: 1}
+			told = releaseAnswer{Release: release, Sentence: " will not start: no.", Outcome: assess.Bad, Stops: true, Problems: []string{"no"}, group: 1}
 		}
 		a.Told = append(a.Told, told)
 	}
+	a.main = a.Told[1]
 	var page bytes.Buffer
 	if err := WriteNode(&page, Text, a, Options{}); err != nil {
 		t.Fatal(err)
@@ -94,7 +96,7 @@ func TestJoined(t *testing.T) {
 	if got := page.String(); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
-	if got, want := a.Line(), "no: kubelet 1.35 will not start"; got != want {
+	if got, want := a.line(), "no: kubelet 1.35 will not start"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -12,18 +12,18 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/statefile"
 )
 
-// StateFile describes the file of a checkpoint.State. It leaves out the value, which may hold secrets.
-type StateFile struct {
-	Format   string         `json:"format"`
-	Corrupt  bool           `json:"corrupt"`
-	Versions []StateVersion `json:"versions"`
+// programState describes the file of a checkpoint.State. It leaves out the value, which may hold secrets.
+type programState struct {
+	Format   string           `json:"format"`
+	Corrupt  bool             `json:"corrupt"`
+	Versions []programVersion `json:"versions"`
 
 	problem error // why the file is corrupt, or nil
 }
 
-// StateVersion describes one encoding of the value in a [StateFile]. Such a file can store the value in several versions
+// programVersion describes one encoding of the value in a [programState]. Such a file can store the value in several versions
 // of the program's schema, each with its own checksum.
-type StateVersion struct {
+type programVersion struct {
 	Name  string `json:"name"`  // such as "v2"
 	Bytes int    `json:"bytes"` // the size of the encoded value
 	OK    bool   `json:"ok"`    // its checksum matches
@@ -37,10 +37,10 @@ func (f *File) CheckState(blob []byte) {
 	if file.Format == statefile.Foreign {
 		return
 	}
-	s := &StateFile{Format: fmt.Sprint("State ", file.Format), Versions: []StateVersion{}, problem: file.Check()}
+	s := &programState{Format: fmt.Sprint("State ", file.Format), Versions: []programVersion{}, problem: file.Check()}
 	for i, v := range slices.Concat(file.Versions, file.Stale) {
 		isStale := i >= len(file.Versions) // left from an earlier write
-		s.Versions = append(s.Versions, StateVersion{Name: v.Name, Bytes: len(v.JSON), OK: v.Intact, Stale: isStale})
+		s.Versions = append(s.Versions, programVersion{Name: v.Name, Bytes: len(v.JSON), OK: v.Intact, Stale: isStale})
 	}
 	f.StateFile = s
 	f.Verdict.Findings = nil
@@ -53,7 +53,7 @@ func (f *File) CheckState(blob []byte) {
 // summary converts s, the file of a program that uses checkpoint.State, to the form from which package fileanswer
 // writes an answer. Such a file stores its value in several versions, and the stale ones, which an earlier write has
 // left, are omitted. It returns nil if s is nil.
-func (s *StateFile) summary() *fileanswer.ProgramState {
+func (s *programState) summary() *fileanswer.ProgramState {
 	if s == nil {
 		return nil
 	}
@@ -67,7 +67,7 @@ func (s *StateFile) summary() *fileanswer.ProgramState {
 }
 
 // versionRows returns a row for each stored version, with its size and whether its checksum matches; nil if s is nil.
-func (s *StateFile) versionRows() (rows output.Rows) {
+func (s *programState) versionRows() (rows output.Rows) {
 	if s == nil {
 		return nil
 	}

@@ -5,7 +5,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
-// The values of Holder.Status. JSON output uses them.
+// The values of assignee.Status. JSON output uses them.
 const (
 	statusRunning = "running"
 	// statusEnded is a container that has exited in a pod that still exists, which keeps the assignment.
@@ -18,7 +18,7 @@ const (
 
 // setStatus sets c.Status and c.NotStarted from what is known about the node. pods has the facts about each pod, and
 // observed is what was seen running there, or nil. The status stays empty if it is unknown.
-func (c *Holder) setStatus(pods *inventory.Inventory, observed *holdings.Observed) {
+func (c *assignee) setStatus(pods *inventory.Inventory, observed *holdings.Observed) {
 	if c.UID == "" || observed == nil { // files of old kubelets name only container IDs
 		return
 	}

@@ -26,14 +26,14 @@ func TestHolderStatus(t *testing.T) {
 		{"deleted", "app", statusGone, "app (pod is gone)"},
 		{"b", "init", "", "init"},
 	} {
-		holder := Holder{UID: c.pod, Container: c.container}
+		holder := assignee{UID: c.pod, Container: c.container}
 		holder.setStatus(pods, observed)
 		if holder.Status != c.status || holder.containerLabel() != c.label {
 			t.Errorf("%s/%s: %q shown as %q, want %q and %q", c.pod, c.container, holder.Status, holder.containerLabel(), c.status, c.label)
 		}
 	}
 	observed.Changed = observed.At
-	admitted := Holder{UID: "just admitted"}
+	admitted := assignee{UID: "just admitted"}
 	admitted.setStatus(pods, observed)
 	if admitted.Status != statusNotRunning {
 		t.Errorf("a pod that may be waiting for its cgroup is %q, want %q", admitted.Status, statusNotRunning)

@@ -45,7 +45,7 @@ func (h Holdings) writeHoldings(p *page.Page) {
 func (h Holdings) writeFreedDevicesNote(p *page.Page) {
 	for _, c := range h.Holders {
 		mayHaveEnded := c.Status == statusGone || (c.Status == statusNotRunning && !c.NotStarted)
-		if mayHaveEnded && slices.ContainsFunc(c.Devices, func(d Devices) bool { return d.Claim == "" }) {
+		if mayHaveEnded && slices.ContainsFunc(c.Devices, func(d assignedDevices) bool { return d.Claim == "" }) {
 			p.Line()
 			p.Prose("The kubelet frees the devices of a pod that has finished or is gone before it assigns devices to the next pod.")
 			return
@@ -78,13 +78,13 @@ func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 	for _, c := range h.Holders {
 		pod := cmp.Or(c.Pod, "(unknown)")
 		// addPinnedRows prints the names as they are, so it gets a copy of the holder with the labels in their place.
-		labelled := Holder{Pod: pod, Container: c.containerLabel(), CPUs: c.CPUs, Memory: c.Memory}
+		labelled := assignee{Pod: pod, Container: c.containerLabel(), CPUs: c.CPUs, Memory: c.Memory}
 		addPinnedRows(pinned, marks[c.UID], labelled, foldCPUs)
 		devices = append(devices, c.deviceRows(marks[c.UID], pod)...)
 		c.addClaimRows(claims, pod)
 		requests.Row(pod, c.containerLabel(), c.describeRequests())
 	}
-	addPinnedRows(pinned, page.Span{}, Holder{Pod: "(shared pool)", CPUs: h.Shared}, foldCPUs)
+	addPinnedRows(pinned, page.Span{}, assignee{Pod: "(shared pool)", CPUs: h.Shared}, foldCPUs)
 	if pinned.Empty() && len(devices) == 0 && len(claims.rows) == 0 { // none of the files assigns anything
 		p.Section(requests)
 		return
@@ -97,7 +97,7 @@ func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 // addPinnedRows adds the CPUs and memory of holder c to table, after mark, its letter on the map. Each memory block
 // gets a row, and with foldCPUs a long list of CPUs is spread over several rows too. A holder with neither adds
 // nothing.
-func addPinnedRows(table *page.Table, mark page.Span, c Holder, foldCPUs bool) {
+func addPinnedRows(table *page.Table, mark page.Span, c assignee, foldCPUs bool) {
 	const markColumn, podColumn, containerColumn, cpuColumn, memoryColumn = 0, 1, 2, 3, 4
 	cpuLines := []string{c.CPUs}
 	if foldCPUs {
@@ -186,7 +186,7 @@ func writeDeviceList(p *page.Page, rows []deviceRow) {
 // deviceRows returns a table row for each device that the holder has from a plugin, with the pod's name and its letter
 // on the map. A device on several NUMA nodes gets one row, although the file lists it for each. A long list is
 // shortened.
-func (c *Holder) deviceRows(mark page.Span, pod string) (rows []deviceRow) {
+func (c *assignee) deviceRows(mark page.Span, pod string) (rows []deviceRow) {
 	type device struct{ resource, id string }
 	var order []device
 	numaNodes := map[device][]int{}
@@ -242,7 +242,7 @@ func listIDs(ids []string) string {
 
 // addClaimRows adds a row to table for each device that the container has through a DRA resource claim. pod is the name
 // to show for its pod.
-func (c *Holder) addClaimRows(table *claimTable, pod string) {
+func (c *assignee) addClaimRows(table *claimTable, pod string) {
 	if c.Status == statusGone {
 		pod += " (gone)"
 	}
@@ -258,7 +258,7 @@ func (c *Holder) addClaimRows(table *claimTable, pod string) {
 
 // labels returns the IDs of the devices for a table, with each ID only once. Without IDs it returns the one label "no
 // device", so that the entry still gets a row.
-func (d Devices) labels() []string {
+func (d assignedDevices) labels() []string {
 	if len(d.IDs) == 0 {
 		return []string{"no device"}
 	}
@@ -267,7 +267,7 @@ func (d Devices) labels() []string {
 
 // describeRequests lists the container's resource requests, as in "cpu 2, memory 1Gi". If a limit differs from its
 // request, both are shown, as in "cpu 2 to 4". A resource without a request is shown with its limit.
-func (c *Holder) describeRequests() string {
+func (c *assignee) describeRequests() string {
 	var parts []string
 	resources := map[string]string{} // only the keys are used
 	maps.Copy(resources, c.Limits)
@@ -314,7 +314,7 @@ func describeMemory(blocks []kubelet.Block) string {
 
 // describeDevices lists devices, and names a resource or claim only where it changes: "nvidia.com/gpu GPU-0 GPU-1 on
 // NUMA 0, GPU-4 on NUMA 1".
-func describeDevices(all []Devices) string {
+func describeDevices(all []assignedDevices) string {
 	var parts []string
 	for i, d := range all {
 		text := listIDs(d.labels())

@@ -66,7 +66,7 @@ func (a *NodeAnswer) tsvLines() string {
 
 // tsvRowOfNode returns the row that stands for the whole node. It is the row of main, the answer that decides the node's
 // outcome, but it also covers what belongs to no single release: warnings, and input that could not be read.
-func tsvRowOfNode(a *NodeAnswer, main Told) tsvRow {
+func tsvRowOfNode(a *NodeAnswer, main releaseAnswer) tsvRow {
 	row := tsvRowOf(a.Name, main)
 	row.outcome = a.overallOutcome()
 	switch warning, hint := a.tsvWarnings(); {
@@ -113,13 +113,13 @@ func (r tsvRow) noting(note string) tsvRow {
 
 // tsvRowOf returns the row for the answer of one release on the named node. A bad answer has the effect "stops" if the
 // kubelet does not start, and "loses" if it starts but pods lose something.
-func tsvRowOf(name string, t Told) tsvRow {
-	row := tsvRow{name: name, outcome: assess.Outcome(t.Outcome), release: t.Release,
+func tsvRowOf(name string, t releaseAnswer) tsvRow {
+	row := tsvRow{name: name, outcome: t.Outcome, release: t.Release,
 		problem: strings.Join(t.Problems, ", and "), fix: strings.Join(t.Fix, "; then ")}
 	switch {
-	case t.Outcome == Bad && t.Stops:
+	case t.Outcome == assess.Bad && t.Stops:
 		row.effect = "stops"
-	case t.Outcome == Bad:
+	case t.Outcome == assess.Bad:
 		row.effect = "loses"
 	}
 	return row

@@ -1,13 +1,11 @@
 package report
 
 import (
-	"cmp"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/page"
@@ -18,15 +16,13 @@ import (
 
 // NodeAnswer is the answer for a node, for one kubelet or several.
 type NodeAnswer struct {
-	Preflight
+	simulation
 	Node *node.Snapshot
 	Name string
-	// Told has the answer for each release in words. Told[i] belongs to the simulated start Preflight.Answers[i].
-	Told []Told
+	// Told has the answer for each release in words. Told[i] belongs to the simulated start Answers[i].
+	Told []releaseAnswer
 	// FileVerdicts has the verdict on each state file by itself, without the node. Only JSON shows them.
 	FileVerdicts []File
-	// Notes apply to the node with any kubelet release.
-	Notes []kubelet.Finding
 	// OwnUnknown is set if the node's kubelet release is unknown. There is then an answer for each release.
 	OwnUnknown bool
 	// Denied is set if permission to read the files was denied. It is the command to run instead.
@@ -34,6 +30,7 @@ type NodeAnswer struct {
 	// Steps adds each check of the kubelet's start to the text output.
 	Steps bool
 
+	main   releaseAnswer  // the answer that decides the outcome, if there are answers
 	result *assess.Result // the assessment behind this answer, or nil
 	prefix string         // printed before the first line
 }
@@ -47,7 +44,7 @@ func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 	case JSONL:
 		return writeJSONLine(w, a.jsonObject(Options{}))
 	case NPD:
-		return writeASCIILine(w, a.Line())
+		return writeASCIILine(w, a.line())
 	case TSV:
 		_, err := io.WriteString(w, a.tsvLines())
 		return err
@@ -67,10 +64,10 @@ func (a *NodeAnswer) writeMetrics(w io.Writer) error {
 	startFails := newGaugeFamily("ckpt_kubelet_start_fails",
 		"1 if a kubelet will not start; 0 if its answer is good, or is bad only because a restart would harm running pods.")
 	for _, t := range a.Told {
-		if t.Outcome != Unknown {
+		if t.Outcome != assess.Unknown {
 			isInstalled := a.Node != nil && t.Release == a.Node.Kubelet.Release
 			labels := []string{"release", t.Release, "current", strconv.FormatBool(isInstalled)}
-			good.addBool(t.Outcome == Good, labels...)
+			good.addBool(t.Outcome == assess.Good, labels...)
 			startFails.addBool(t.Stops, labels...)
 		}
 	}
@@ -79,7 +76,7 @@ func (a *NodeAnswer) writeMetrics(w io.Writer) error {
 	if err := writeFamilies(w, good, startFails, outcome, a.mismatchMetrics()); err != nil {
 		return err
 	}
-	return preflightProm(w, a.Preflight)
+	return preflightProm(w, a.simulation)
 }
 
 // writeText writes the node's answer for people. Releases with the same answer share a sentence, and the node's
@@ -95,9 +92,6 @@ func (a *NodeAnswer) writeText(p *page.Page) {
 	}
 	nodeRows.Add("warning", a.warningMessages()...)
 	nodeRows.Add("note", a.warningHints()...)
-	for _, f := range a.Notes {
-		nodeRows.Add("note", f.Message)
-	}
 	if a.result != nil {
 		nodeRows.Add("note", a.result.Notes...)
 	}
@@ -115,13 +109,13 @@ func (a *NodeAnswer) writeText(p *page.Page) {
 	}
 }
 
-func (t Told) outcomeStyle() page.Style {
-	return map[Outcome]page.Style{Good: page.Good, Bad: page.Bad, Unknown: page.Caution}[t.Outcome]
+func (t releaseAnswer) outcomeStyle() page.Style {
+	return map[assess.Outcome]page.Style{assess.Good: page.Good, assess.Bad: page.Bad, assess.Unknown: page.Caution}[t.Outcome]
 }
 
-// releaseGroup is an answer that is the same for one or more releases. Told is that of the newest of them.
+// releaseGroup is an answer that is the same for one or more releases. It has the wording for the newest of them.
 type releaseGroup struct {
-	Told
+	releaseAnswer
 	subject  string   // the words before Sentence, such as "kubelets 1.36–1.37"
 	releases []string // oldest first
 }
@@ -141,11 +135,11 @@ func (a *NodeAnswer) groupReleases() []releaseGroup {
 }
 
 // groupsNewestFirst joins the answers that are alike into groups. answers must have the oldest release first.
-func groupsNewestFirst(answers []Told) (groups []releaseGroup) {
+func groupsNewestFirst(answers []releaseAnswer) (groups []releaseGroup) {
 	for _, t := range slices.Backward(answers) {
-		i := slices.IndexFunc(groups, func(group releaseGroup) bool { return group.isLike(t) })
+		i := slices.IndexFunc(groups, func(group releaseGroup) bool { return group.group == t.group })
 		if i < 0 {
-			groups = append(groups, releaseGroup{Told: t, releases: []string{t.Release}})
+			groups = append(groups, releaseGroup{releaseAnswer: t, releases: []string{t.Release}})
 		} else {
 			groups[i].releases = slices.Insert(groups[i].releases, 0, t.Release) // oldest first, although the loop runs backwards
 		}
@@ -166,12 +160,12 @@ func (a *NodeAnswer) decidingGroup(groups []releaseGroup) releaseGroup {
 			return group
 		}
 	}
-	return releaseGroup{Told: main, subject: "this node"}
+	return releaseGroup{releaseAnswer: main, subject: "this node"}
 }
 
-// Line returns the answer that decides the node's outcome in one line, for output such as -o npd. The problems normally
+// line returns the answer that decides the node's outcome in one line, for output such as -o npd. The problems normally
 // come first, as in "cpu_manager_state is corrupt: kubelet 1.36 will not start".
-func (a *NodeAnswer) Line() string {
+func (a *NodeAnswer) line() string {
 	if a.Denied != "" {
 		return "the kubelet's files cannot be read: permission denied"
 	}
@@ -181,26 +175,22 @@ func (a *NodeAnswer) Line() string {
 	group := a.decidingGroup(a.groupReleases())
 	switch {
 	case a.isBadOnlyByWarnings(): // "FIRST WARNING: kubelet 1.36 will start"
-		return a.warningMessages()[0] + ": " + group.subject + a.startPredicate(group.Told)
+		return a.warningMessages()[0] + ": " + group.subject + a.startPredicate(group.releaseAnswer)
 	case len(group.Problems) == 0: // "kubelet 1.36 will start, and running pods keep …"
 		return group.subject + strings.TrimSuffix(group.Sentence, ".")
-	case group.Stops, group.Outcome == Unknown: // "PROBLEM, and PROBLEM: kubelet 1.36 will not start", or "cannot be judged"
-		return strings.Join(group.Problems, ", and ") + ": " + group.subject + a.startPredicate(group.Told)
+	case group.Stops, group.Outcome == assess.Unknown: // "PROBLEM, and PROBLEM: kubelet 1.36 will not start", or "cannot be judged"
+		return strings.Join(group.Problems, ", and ") + ": " + group.subject + a.startPredicate(group.releaseAnswer)
 	}
 	// The kubelet starts, but pods are harmed. Here the problems come last: "kubelet 1.36 will start, but PROBLEM".
 	// "PROBLEM: kubelet 1.36 will start" would sound as if the problem made the kubelet start.
-	sentence := group.fullSentence // it names all problems, whereas Sentence gives only one
-	if sentence == "" {            // another program has built the answer, and cannot set that field
-		sentence = group.Sentence
-	}
-	return group.subject + strings.TrimSuffix(sentence, ".")
+	return group.subject + strings.TrimSuffix(group.fullSentence, ".") // it names all problems, whereas Sentence gives only one
 }
 
 // startPredicate returns the words after "kubelet 1.36" that say whether it starts, and how certain that is. told is the
 // answer that decides the node's outcome.
-func (a *NodeAnswer) startPredicate(told Told) string {
+func (a *NodeAnswer) startPredicate(told releaseAnswer) string {
 	switch {
-	case told.Outcome == Unknown:
+	case told.Outcome == assess.Unknown:
 		return " cannot be judged"
 	case told.Stops:
 		return " will not start"
@@ -253,7 +243,7 @@ type answerJSON struct {
 
 // jsonObject returns the JSON form of the answer. It has the content of each state file if o.Content is set.
 func (a *NodeAnswer) jsonObject(o Options) nodeObject {
-	obj := nodeObject{SchemaVersion: schemaVersion, Outcome: a.overallOutcome().String(), preflightObject: a.Preflight.jsonObject(),
+	obj := nodeObject{SchemaVersion: schemaVersion, Outcome: a.overallOutcome().String(), preflightObject: a.simulation.jsonObject(),
 		Node: a.Name, FileVerdicts: []fileObject{}, Answers: []answerJSON{}, Gaps: []gapObject{}}
 	if a.Node != nil {
 		for _, g := range a.Node.Gaps {
@@ -267,8 +257,7 @@ func (a *NodeAnswer) jsonObject(o Options) nodeObject {
 		obj.FileVerdicts = append(obj.FileVerdicts, verdictObjectOf(f, o))
 	}
 	for i, t := range a.Told {
-		// fullSentence is Sentence with all its reasons. It is empty in a Told that another program has built.
-		entry := answerJSON{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + cmp.Or(t.fullSentence, t.Sentence),
+		entry := answerJSON{Release: t.Release, Good: t.Outcome == assess.Good, Answer: "kubelet " + t.Release + t.fullSentence,
 			Causes: notNil(t.causes), Fix: notNil(t.Fix), Actions: []assess.Action{}}
 		if a.result != nil {
 			answer := &a.result.Answers[i] // the assessment from which t was made

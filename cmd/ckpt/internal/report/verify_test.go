@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/page"
 )
 
 // node is a kubelet's root directory on a bad day.
@@ -125,18 +124,3 @@ var secretResponse = func() []byte {
 	b = append(b, pair(0x0a, "NVIDIA_VISIBLE_DEVICES", "GPU-0")...)
 	return append(b, pair(0x22, "example.com/token", "hunter2")...)
 }()
-
-// Other programs make a Told themselves, and can set only its exported fields.
-func TestAnswersOfACaller(t *testing.T) {
-	bad := func(release, cause string) Told {
-		return Told{Outcome: Bad, Stops: true, Release: release, Sentence: " will not start.", Rows: []page.Row{{Label: "cause", Text: cause}}}
-	}
-	good := Told{Outcome: Good, Release: "1.36", Sentence: " will start."}
-	var out strings.Builder
-	err := WriteNode(&out, Text, NodeAnswer{Told: []Told{bad("1.33", "one"), bad("1.34", "two"), bad("1.35", "two"), good}}, Options{})
-	for _, want := range []string{"kubelet 1.33 will not start.", "kubelets 1.34–1.35 will not start.", "kubelet 1.36 will start."} {
-		if err != nil || !strings.Contains(out.String(), want) {
-			t.Errorf("got %q and the error %v, want %q", &out, err, want)
-		}
-	}
-}

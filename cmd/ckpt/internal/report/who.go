@@ -63,8 +63,8 @@ func (h Holdings) hasCPUDriver() bool {
 	if h.observed != nil {
 		return assess.HasCPUDriver(h.observed.Snapshot)
 	}
-	return slices.ContainsFunc(h.Holders, func(c *Holder) bool {
-		return slices.ContainsFunc(c.Devices, func(d Devices) bool { return d.Resource == dradriver.CPUDriver })
+	return slices.ContainsFunc(h.Holders, func(c *assignee) bool {
+		return slices.ContainsFunc(c.Devices, func(d assignedDevices) bool { return d.Resource == dradriver.CPUDriver })
 	})
 }
 
@@ -78,12 +78,12 @@ func (h Holdings) writeCPUDriverNote(p *page.Page) {
 // unknown.
 func (h Holdings) describeCPU(n int) string {
 	subject := fmt.Sprint("CPU ", n)
-	i := slices.IndexFunc(h.NUMA, func(node NUMANode) bool { return cpulist.Contains(node.CPUs, n) })
+	i := slices.IndexFunc(h.NUMA, func(node numaHoldings) bool { return cpulist.Contains(node.CPUs, n) })
 	isOnMachine := i >= 0
 	if isOnMachine {
 		subject += fmt.Sprintf(" (NUMA node %d)", h.NUMA[i].ID)
 	}
-	machineIsKnown := slices.ContainsFunc(h.NUMA, func(node NUMANode) bool { return node.CPUs != "" })
+	machineIsKnown := slices.ContainsFunc(h.NUMA, func(node numaHoldings) bool { return node.CPUs != "" })
 	isOffline := machineIsKnown && !isOnMachine // if the machine is unknown, any CPU may exist
 	owners := h.ownersOfCPU(n)
 	reserved, shared := cpulist.Contains(h.Reserved, n), cpulist.Contains(h.Shared, n)
@@ -135,7 +135,7 @@ func freeCPUsSentence(cpus string) string {
 // writeNUMANode writes the answer to --numa: the NUMA node's total and free CPUs, memory and devices, and the
 // containers that have any of them.
 func (h Holdings) writeNUMANode(p *page.Page, id int) {
-	i := slices.IndexFunc(h.NUMA, func(n NUMANode) bool { return n.ID == id })
+	i := slices.IndexFunc(h.NUMA, func(n numaHoldings) bool { return n.ID == id })
 	if i < 0 {
 		p.Prose(fmt.Sprintf("NUMA node %d was not found.", id))
 		return
@@ -155,7 +155,7 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 }
 
 // describeNUMANode returns sentences that say which CPUs and how much memory a NUMA node has, and what is free.
-func (h Holdings) describeNUMANode(n NUMANode) string {
+func (h Holdings) describeNUMANode(n numaHoldings) string {
 	var totals, details []string
 	if n.CPUs != "" {
 		totals = append(totals, "CPUs "+n.CPUs)
@@ -177,10 +177,10 @@ func (h Holdings) describeNUMANode(n NUMANode) string {
 // localParts returns a copy of each holder with only those of its CPUs, memory and devices that are on this NUMA node.
 // Holders that have nothing here are left out. The copies are only for the text tables, so they keep a holder's names and
 // status, but not its UID, requests or limits.
-func (n NUMANode) localParts(holders []*Holder) (parts []*Holder) {
+func (n numaHoldings) localParts(holders []*assignee) (parts []*assignee) {
 	for _, c := range holders {
 		localCPUs := cpulist.Of(n.CPUs).Intersect(cpulist.Of(c.CPUs)).String()
-		part := Holder{Pod: c.Pod, Container: c.Container, Status: c.Status, NotStarted: c.NotStarted, CPUs: localCPUs}
+		part := assignee{Pod: c.Pod, Container: c.Container, Status: c.Status, NotStarted: c.NotStarted, CPUs: localCPUs}
 		for _, block := range c.Memory {
 			if slices.Contains(block.NUMAAffinity, n.ID) {
 				part.Memory = append(part.Memory, block)
@@ -219,7 +219,7 @@ func (h Holdings) writePod(p *page.Page, q Who) {
 
 // notesOnPod returns sentences about the pods that q asks about: why a container has only shared CPUs or memory, that a
 // pod's CPUs are not certain, or that there is no such pod. holders are the entries of those pods in the state files.
-func (h Holdings) notesOnPod(q Who, holders []*Holder) (notes []string) {
+func (h Holdings) notesOnPod(q Who, holders []*assignee) (notes []string) {
 	if h.observed == nil { // only state files were read, not the whole node
 		if len(holders) == 0 {
 			return []string{"No pod " + q.Pod + " was found. Most state files name pods only by UID." + h.suggestPods(q.podWithoutKind())}
