@@ -225,7 +225,7 @@ func (r staticPodReader) parseManifests(paths []string) (map[node.Pod][]staticMa
 		if err != nil || totalSize > inventory.MaxManifest {
 			return nil, inventory.DirUnknown
 		}
-		spec, err := inventory.ParseStaticPod(content.Bytes)
+		spec, err := inventory.ParseStaticPod(content.Bytes, r.snap.Settings())
 		if err != nil { // the file was read, but is not a valid manifest, so dirState stays as it is
 			continue
 		}

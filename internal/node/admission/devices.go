@@ -68,6 +68,12 @@ func (k *Kubelet) requestedDeviceResources(requests amounts) (names []kubelet.Re
 	return names
 }
 
+// lacksFreeDeviceNodes reports whether the topology manager aligns the devices of a resource, but only the assigned ones have
+// known NUMA nodes.
+func (k *Kubelet) lacksFreeDeviceNodes(name kubelet.ResourceName) bool {
+	return k.policy != noPolicy && len(k.machine.Nodes) > 1 && k.reported[string(name)] == nil && nodesOf(k.devices[name]) != 0
+}
+
 // podDeviceHints returns the device manager's topology hints for the pod's total requests, given the devices that
 // its containers have already.
 func (a *attempt) podDeviceHints() []hints {

@@ -66,6 +66,10 @@ func (k *Kubelet) fitInto(free pool, used bounds, pod *Pod) Fit {
 	k.resetSimulation()
 	requests := pod.totalRequests()
 	free.devices = k.healthyDevices(free.devices)
+	if rejection := k.rejectForTooFewDevices(requests, free); rejection != nil {
+		return Fit{Verdict: Rejected, Rejection: rejection, NoHealthyDevice: k.resourceWithoutHealthyDevice(requests),
+			Unchecked: k.listUnchecked(requests)}
+	}
 	if err := k.checkDevicesKnown(requests, free); err != nil {
 		k.giveUp(err)
 	}
@@ -110,12 +114,32 @@ func (k *Kubelet) resourceWithoutHealthyDevice(requests amounts) kubelet.Resourc
 	return ""
 }
 
+// rejectForTooFewDevices returns the rejection of a new pod that requests more devices than are free, if the NUMA nodes of
+// the free devices are unknown and would affect a simulation. The pod fits in no case then, but a simulation would name a
+// wrong cause. Otherwise the result is nil.
+func (k *Kubelet) rejectForTooFewDevices(requests amounts, free pool) *Rejection {
+	for _, name := range k.requestedDeviceResources(requests) {
+		count := len(free.devices[name])
+		if requests[name] <= int64(count) || count == 0 || !k.lacksFreeDeviceNodes(name) {
+			continue
+		}
+		rejection := &Rejection{Cause: Shortage, Reason: reasonUnexpected,
+			Detail: fmt.Sprintf("the pod requests %s, but %s", formatAmount(name, requests[name]), describeFree(count))}
+		if k.policy != bestEffort { // the topology manager finds no NUMA nodes, before the device manager assigns anything
+			rejection.Reason = reasonTopology
+		}
+		return rejection
+	}
+	return nil
+}
+
 // checkDevicesKnown returns an error if too little is known of the devices that a new pod requests to simulate its
 // admission.
 func (k *Kubelet) checkDevicesKnown(requests amounts, free pool) error {
 	for _, name := range requests.sortedNames() {
 		_, hasPlugin := k.devices[name]
-		if !hasPlugin && inventory.MayBeDevice(name) {
+		// The node's status may offer a resource in kubernetes.io, or lack it. The kubelet's files do not show which.
+		if !hasPlugin && (inventory.MayBeDevice(name) || inventory.IsNative(name)) {
 			return doubtError{NoPlugin, fmt.Sprintf("no device plugin on this node has registered %s", name)}
 		}
 		nodesUnknown := hasPlugin && k.reported[string(name)] == nil

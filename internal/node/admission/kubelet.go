@@ -267,9 +267,14 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 	maps.Copy(offered, st.RegisteredDevices)
 	for resource, ids := range offered {
 		name := kubelet.ResourceName(resource)
+		// The file has the NUMA nodes of assigned devices only. On a machine with one node, the free devices are there too.
+		var inferred mask
+		if len(k.machine.Nodes) == 1 && k.reported[resource] == nil {
+			inferred = nodesOf(assigned[name])
+		}
 		registered := map[string]mask{}
 		for _, id := range ids {
-			registered[id] = k.maskOf(k.reported[resource][id]...) // the file has the NUMA nodes of assigned devices only
+			registered[id] = k.maskOf(k.reported[resource][id]...) | inferred
 		}
 		listed := sortedDevices(registered)
 		free := devicesExcept(listed, assigned[name])

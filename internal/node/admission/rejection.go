@@ -54,7 +54,10 @@ const (
 	EmptyStatus   Cause = "empty-status"  // a request is read from a status that has none
 )
 
-const reasonUnexpected = "UnexpectedAdmissionError"
+const (
+	reasonUnexpected = "UnexpectedAdmissionError"
+	reasonTopology   = "TopologyAffinityError"
+)
 
 // rejectForShortage returns the rejection for too little of a resource, with the reason that this release gives:
 // OutOf… or UnexpectedAdmissionError.
@@ -109,7 +112,7 @@ func (a *attempt) rejectMisaligned(all []hints) *Rejection {
 	for _, h := range all {
 		parts = append(parts, a.describeHints(h))
 	}
-	return &Rejection{Cause: Misaligned, Reason: "TopologyAffinityError",
+	return &Rejection{Cause: Misaligned, Reason: reasonTopology,
 		Detail: fmt.Sprintf("topology policy %s cannot align the resources: %s", a.policy, strings.Join(slices.Compact(parts), "; "))}
 }
 

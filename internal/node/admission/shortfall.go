@@ -50,6 +50,9 @@ func (a *attempt) deviceShortfall(name kubelet.ResourceName, need int64) string 
 	if len(a.healthy[name]) == 0 {
 		return describeUnhealthy(name, need)
 	}
+	if free := a.free.devices[name]; len(free) > 0 && a.lacksFreeDeviceNodes(name) {
+		return "it needs " + formatAmount(name, need) + ", and ckpt lacks the NUMA nodes of the free devices"
+	}
 	var mostFree, largest int64
 	for i := range a.allNodes().each {
 		node := mask(1) << i

@@ -13,6 +13,7 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
@@ -233,8 +234,14 @@ func IsHugePages(name kubelet.ResourceName) bool {
 	return strings.HasPrefix(string(name), "hugepages-")
 }
 
-// IsExtended reports whether a resource has a vendor prefix, such as nvidia.com/gpu.
-func IsExtended(name kubelet.ResourceName) bool { return strings.Contains(string(name), "/") }
+// IsExtended reports whether Kubernetes takes a resource for an extended one, such as nvidia.com/gpu. Its name has a
+// vendor's prefix, and stays valid with the prefix that quotas add.
+func IsExtended(name kubelet.ResourceName) bool {
+	const quotaPrefix = "requests."
+	text := string(name)
+	hasVendor := strings.Contains(text, "/") && !IsNative(name) && !strings.HasPrefix(text, quotaPrefix)
+	return hasVendor && config.IsQualifiedName(quotaPrefix+text)
+}
 
 // IsNative reports whether the prefix of a resource belongs to Kubernetes. The API server and the kubelet do not treat such a
 // resource as an extended one.

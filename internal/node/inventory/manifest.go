@@ -18,7 +18,7 @@ import (
 // MaxManifest is the size in bytes of the largest manifest that is read.
 const MaxManifest = 2 << 20
 
-var errManifestSize = fmt.Errorf("a manifest may have at most %d MiB", MaxManifest>>20)
+var errManifestSize = limitError{fmt.Errorf("a manifest may have at most %d MiB", MaxManifest>>20)}
 
 // ParseManifest reads YAML or JSON with one pod, or one object that has a pod template. It searches all documents and
 // Lists, and skips other objects. It refuses unknown and duplicate fields of the pod, and resources that the API server
@@ -58,33 +58,6 @@ func ParseManifest(text []byte) (*Spec, error) {
 		return nil, err
 	}
 	return object.toValidSpec()
-}
-
-// ParseStaticPod reads a file of the kubelet's staticPodPath as the kubelet does: it reads only the first document, and
-// ignores unknown fields. Like [ParseManifest], it refuses invalid resources. The Spec has a UID only if the file sets one.
-func ParseStaticPod(text []byte) (*Spec, error) {
-	if len(text) > MaxManifest {
-		return nil, errManifestSize
-	}
-	doc, err := yamldoc.ToJSON(text)
-	if err != nil {
-		return nil, fmt.Errorf("not a manifest: %w", err)
-	}
-	var object podObject
-	if err := json.Unmarshal(doc, &object); err != nil {
-		return nil, fmt.Errorf("not a manifest: %w", err)
-	}
-	if object.Kind != "Pod" {
-		return nil, fmt.Errorf("expected a Pod, found kind %q", object.Kind)
-	}
-	spec, err := object.toValidSpec()
-	if err != nil {
-		return nil, err
-	}
-	spec.UID = object.Metadata.UID
-	spec.Static = true
-	spec.Namespace = cmp.Or(spec.Namespace, "default")
-	return spec, nil
 }
 
 // mapping is an object of a manifest, or a part of one.

@@ -31,7 +31,6 @@ const (
 
 // podObject is the part of a pod that is read.
 type podObject struct {
-	Kind     string
 	Metadata Metadata
 	Spec     podSpec
 	Status   struct {
@@ -80,13 +79,16 @@ func (s *podSpec) runsToCompletion() bool {
 
 // containerObject is the part of a container's spec that is read.
 type containerObject struct {
-	Name, RestartPolicy string
-	Resources           kubelet.Requirements
-	ResizePolicy        []resizeRule
-	RestartPolicyRules  []restartRule
+	Name               string               `json:"name"`
+	RestartPolicy      string               `json:"restartPolicy"`
+	Resources          kubelet.Requirements `json:"resources"`
+	ResizePolicy       []resizeRule         `json:"resizePolicy"`
+	RestartPolicyRules []restartRule
 }
 
-type resizeRule struct{ RestartPolicy string }
+type resizeRule struct {
+	RestartPolicy string `json:"restartPolicy"`
+}
 
 // resizePolicy returns ResizeRestarts if a resize of any resource restarts the container, and otherwise ResizeInPlace.
 func (c *containerObject) resizePolicy() ResizePolicy {
@@ -99,7 +101,7 @@ func (c *containerObject) resizePolicy() ResizePolicy {
 // ParsePod reads one item of "kubectl get pods -o json", with its status.
 func ParsePod(text []byte) (*Spec, error) {
 	if bytes.Count(text, []byte(",")) > maxValues { // a cheap estimate, which bounds the memory for decoding
-		return nil, fmt.Errorf("the pod has more than %d values", maxValues)
+		return nil, limitError{fmt.Errorf("the pod has more than %d values", maxValues)}
 	}
 	var object podObject
 	if err := json.Unmarshal(text, &object); err != nil {
@@ -193,7 +195,7 @@ func (s *Spec) Check() error {
 	case !slices.ContainsFunc(s.Containers, func(c ContainerSpec) bool { return c.Role == App }):
 		return errors.New("the pod has no containers")
 	case len(s.Containers) > MaxContainers:
-		return fmt.Errorf("the pod has more than %d containers", MaxContainers)
+		return limitError{fmt.Errorf("the pod has more than %d containers", MaxContainers)}
 	}
 	for i, c := range s.Containers {
 		isDuplicate := s.Container(c.Name) != &s.Containers[i] // Container finds the first with that name
@@ -203,7 +205,7 @@ func (s *Spec) Check() error {
 	}
 	for _, r := range s.requirements() {
 		if len(r.Requests) > maxResources {
-			return fmt.Errorf("more than %d resources are requested", maxResources)
+			return limitError{fmt.Errorf("more than %d resources are requested", maxResources)}
 		}
 	}
 	return nil
@@ -223,12 +225,14 @@ func withDefaultRequests(r kubelet.Requirements, defaults kubelet.ResourceList) 
 	// Each copy overrides the one before.
 	requests := kubelet.ResourceList{}
 	maps.Copy(requests, r.Limits)
-	delete(requests, "swap") // these two can have a limit, but no request
-	delete(requests, "pids")
+	maps.DeleteFunc(requests, func(name kubelet.ResourceName, _ quantity.Quantity) bool { return hasOnlyLimit(name) })
 	maps.Copy(requests, defaults)
 	maps.Copy(requests, r.Requests)
 	return kubelet.Requirements{Limits: r.Limits, Requests: requests}
 }
+
+// hasOnlyLimit reports whether a resource can have a limit, but no request.
+func hasOnlyLimit(name kubelet.ResourceName) bool { return name == "swap" || name == "pids" }
 
 // podLevelDefaults returns the defaults for missing pod-level requests: the containers' peak requests of
 // CPU, memory and hugepages. Hugepages cannot be overcommitted, so they are left out where the pod has a

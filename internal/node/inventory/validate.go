@@ -2,66 +2,154 @@ package inventory
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// toValidSpec converts a pod that no API server has validated. Beyond toSpec, it refuses invalid requests,
-// and containers that request more than the pod-level resources allow.
+// toValidSpec converts a pod that no API server has validated. Beyond toSpec, it refuses the resources that an API server
+// refuses.
 func (o *podObject) toValidSpec() (*Spec, error) {
 	spec, err := o.toSpec()
 	if err != nil {
 		return nil, err
 	}
-	if spec.Resources != nil {
-		peak := spec.peakRequests()
-		for _, name := range sorted.Keys(peak) {
-			request, requested := spec.Resources.Requests[name]
-			limit, limited := spec.Resources.Limits[name]
-			exceedsRequest := requested && peak[name].Cmp(request) > 0
-			exceedsLimit := limited && peak[name].Cmp(limit) > 0
-			if exceedsRequest || exceedsLimit {
-				return nil, fmt.Errorf("the containers request more %s than the pod-level resources allow", name)
-			}
-		}
+	if err := spec.validateContainers(); err != nil {
+		return nil, err
 	}
-	for _, r := range spec.requirements() {
-		if err := validate(r); err != nil {
-			return nil, err
-		}
+	if spec.Resources == nil {
+		return spec, nil
 	}
-	return spec, nil
+	defaulted := o.withHugePageLimits(*spec.WithPodLevelLimits().Resources)
+	return spec, spec.validatePodLevel(defaulted)
 }
 
-// validate returns an error for a request that is negative, exceeds its limit, or names an unknown resource. It also refuses
-// partial hugepages and fractions of extended resources.
-func validate(r kubelet.Requirements) error {
-	for _, name := range sorted.Keys(r.Requests) {
-		isStandard := name == "cpu" || name == "memory" || name == "ephemeral-storage" || IsHugePages(name)
-		limit, limited := r.Limits[name]
-		switch {
-		case !isStandard && !IsExtended(name):
-			return fmt.Errorf("unknown resource %q: expected cpu, memory, hugepages-SIZE or VENDOR/DEVICE", name)
-		case r.Requests[name].Sign() < 0:
-			return fmt.Errorf("the request for %q is negative", name)
-		case limited && r.Requests[name].Cmp(limit) > 0:
-			return fmt.Errorf("the request for %q exceeds its limit", name)
+// withHugePageLimits adds to the pod-level resources the limits that Kubernetes takes from the containers: those of the
+// hugepages that the manifest names only in its containers. podLevel already has the default requests.
+func (o *podObject) withHugePageLimits(podLevel kubelet.Requirements) kubelet.Requirements {
+	limits := kubelet.ResourceList{}
+	for name, request := range podLevel.Requests {
+		if _, isWritten := o.Spec.Resources.Requests[name]; IsHugePages(name) && !isWritten {
+			limits[name] = request
 		}
-		if err := cmp.Or(checkIsWhole(name, r.Requests[name]), checkIsWhole(name, limit)); err != nil {
+	}
+	maps.Copy(limits, podLevel.Limits)
+	return kubelet.Requirements{Requests: podLevel.Requests, Limits: limits}
+}
+
+// validateContainers returns an error for the first container whose resources are invalid.
+func (s *Spec) validateContainers() error {
+	for _, c := range s.Containers {
+		if err := validate(c.Resources); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// validatePodLevel returns an error if podLevel is invalid as the pod's spec.resources, or leaves its containers too little.
+// The caller applies the defaults, because they differ between API servers and kubelets.
+func (s *Spec) validatePodLevel(podLevel kubelet.Requirements) error {
+	for _, name := range resourceNames(podLevel) {
+		if !isPodLevelResource(name) {
+			return fmt.Errorf("%q cannot be a pod-level resource: move it to a container", name)
+		}
+	}
+	for name, peak := range sorted.All(s.peakRequests()) {
+		request, requested := podLevel.Requests[name]
+		limit, limited := podLevel.Limits[name]
+		exceedsRequest := requested && compareRounded(peak, request) > 0
+		exceedsLimit := limited && compareRounded(peak, limit) > 0
+		// Kubernetes compares the sum of the containers' CPU and memory only with the pod's request, which must not exceed the limit.
+		if exceedsRequest || (exceedsLimit && (requested || IsHugePages(name))) {
+			return fmt.Errorf("the containers request more %s than the pod-level resources allow", name)
+		}
+	}
+	for _, c := range s.Containers {
+		for name, limit := range sorted.All(c.Resources.Limits) {
+			if podLimit, limited := podLevel.Limits[name]; c.Role == App && limited && compareRounded(limit, podLimit) > 0 {
+				return fmt.Errorf("a container's limit for %q exceeds the pod-level limit", name)
+			}
+		}
+	}
+	if err := validate(podLevel); err != nil {
+		return fmt.Errorf("in the pod-level resources, %w", err)
+	}
+	return nil
+}
+
+func isPodLevelResource(name kubelet.ResourceName) bool {
+	return name == "cpu" || name == "memory" || IsHugePages(name)
+}
+
+// resourceNames returns the resources that have a request or a limit, sorted. It leaves out the limits that need no request.
+func resourceNames(r kubelet.Requirements) []kubelet.ResourceName {
+	limited := slices.DeleteFunc(sorted.Keys(r.Limits), hasOnlyLimit)
+	return sorted.Unique(append(limited, sorted.Keys(r.Requests)...))
+}
+
+// validate returns an error for the requests and limits of one container, or of a whole pod, if Kubernetes refuses them.
+func validate(r kubelet.Requirements) error {
+	names := resourceNames(r)
+	for _, name := range names {
+		request, requested := r.Requests[name]
+		limit, limited := r.Limits[name]
+		if err := cmp.Or(checkName(name), checkIsWhole(name, request), checkIsWhole(name, limit)); err != nil {
+			return err
+		}
+		mayOvercommit := !IsHugePages(name) && !IsExtended(name)
+		switch {
+		case request.Sign() < 0:
+			return fmt.Errorf("the request for %q is negative", name)
+		case limit.Sign() < 0:
+			return fmt.Errorf("the limit for %q is negative", name)
+		case limited && compareRounded(request, limit) > 0:
+			return fmt.Errorf("the request for %q exceeds its limit", name)
+		case requested && !mayOvercommit && (!limited || compareRounded(request, limit) != 0):
+			return fmt.Errorf("the request for %q needs a limit of the same amount", name)
+		}
+	}
+	if slices.ContainsFunc(names, IsHugePages) && !slices.Contains(names, "cpu") && !slices.Contains(names, "memory") {
+		return errors.New("hugepages need a request or a limit for cpu or memory beside them")
+	}
+	return nil
+}
+
+// checkName returns an error for the name of a resource that no container can request.
+func checkName(name kubelet.ResourceName) error {
+	isStandard := isPodLevelResource(name) || name == "ephemeral-storage"
+	isValidNative := IsNative(name) && config.IsQualifiedName(string(name))
+	if !isStandard && !isValidNative && !IsExtended(name) {
+		return fmt.Errorf("unknown resource %q: expected cpu, memory, hugepages-SIZE or VENDOR/DEVICE", name)
+	}
+	return nil
+}
+
+// compareRounded compares two amounts as Kubernetes does after it has rounded them up to thousandths.
+func compareRounded(a, b quantity.Quantity) int {
+	first, firstFits := a.MilliValue()
+	second, secondFits := b.MilliValue()
+	if !firstFits || !secondFits {
+		return a.Cmp(b)
+	}
+	return cmp.Compare(first, second)
+}
+
 // checkIsWhole returns an error for a partial hugepage, or a fraction of an extended resource. Like the API server, it first
 // rounds hugepages up to whole bytes, and other amounts to thousandths.
 func checkIsWhole(name kubelet.ResourceName, amount quantity.Quantity) error {
 	switch {
+	case IsExtended(name):
+		if thousandths, _ := amount.MilliValue(); thousandths%1000 != 0 {
+			return fmt.Errorf("the amount of %q must be a whole number", name)
+		}
 	case IsHugePages(name):
 		size, err := quantity.Parse(strings.TrimPrefix(string(name), "hugepages-"))
 		pageBytes, isInteger := size.Int64()
@@ -70,10 +158,6 @@ func checkIsWhole(name kubelet.ResourceName, amount quantity.Quantity) error {
 		}
 		if total, _ := amount.Scaled(0); total%pageBytes != 0 {
 			return fmt.Errorf("the amount of %q is in bytes, and must be a multiple of the page size, %s", name, size)
-		}
-	case IsExtended(name) && !IsNative(name):
-		if thousandths, _ := amount.MilliValue(); thousandths%1000 != 0 {
-			return fmt.Errorf("the amount of %q must be a whole number", name)
 		}
 	}
 	return nil

@@ -95,14 +95,13 @@ func (in *Input) RunsWithoutDevices() bool {
 func requestsExtendedResource(c inventory.Container) bool { return len(extendedRequests(c)) > 0 }
 
 // extendedRequests returns the extended resources, such as nvidia.com/gpu, that a container is known to request. It
-// leaves out those that a DRA claim is known to provide, and names in kubernetes.io, which no device plugin may register.
+// leaves out those that a DRA claim is known to provide.
 func extendedRequests(c inventory.Container) (names []kubelet.ResourceName) {
 	if c.Resources == nil {
 		return nil
 	}
 	for name, amount := range c.Resources.Requests {
-		mayBeDevice := inventory.MayBeDevice(name) && !inventory.IsNative(name)
-		if mayBeDevice && amount.Sign() > 0 && !slices.Contains(c.Claimed, name) {
+		if inventory.MayBeDevice(name) && amount.Sign() > 0 && !slices.Contains(c.Claimed, name) {
 			names = append(names, name)
 		}
 	}
