@@ -4,6 +4,8 @@ import (
 	"errors"
 	"path"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/text/unitwords"
 )
 
 // Word is an argument or the value of a variable, and the file in which it is written.
@@ -12,9 +14,7 @@ type Word struct{ Text, File string }
 // Fields splits the value of a variable into arguments at unquoted white space, as systemd does for $NAME in a command. Each
 // argument has the same File as w.
 func (w Word) Fields() (fields []Word) {
-	for rest := strings.TrimLeft(w.Text, space); rest != ""; {
-		var text string
-		text, rest, _ = cutWord(rest, inVariable) // this never fails for the value of a variable
+	for _, text := range unitwords.Fields(w.Text) {
 		fields = append(fields, Word{Text: text, File: w.File})
 	}
 	return fields
@@ -92,11 +92,11 @@ func (l *loader) cutCommand(text string) (words []string, rest string, err error
 	for rest = text; rest != ""; {
 		fromWord := rest
 		var word string
-		word, rest, err = cutWord(fromWord, inCommand)
+		word, rest, err = unitwords.CutWord(fromWord, unitwords.InCommand)
 		if err != nil {
 			return nil, "", err
 		}
-		// A bare semicolon ends the command, but a quoted or escaped one is an argument. cutWord has removed quotes, so look at
+		// A bare semicolon ends the command, but a quoted or escaped one is an argument. CutWord has removed quotes, so look at
 		// the piece of text that it has consumed.
 		asWritten := strings.TrimRight(strings.TrimSuffix(fromWord, rest), space)
 		switch asWritten {

@@ -1,6 +1,13 @@
 package systemd
 
-import "strings"
+import (
+	"errors"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/kubeckpt/ckpt/internal/text/unitwords"
+)
 
 // ParseEnvFile returns the variables of an EnvironmentFile, as systemd 254 and later
 // read them. os-release(5) has the same grammar.
@@ -37,7 +44,7 @@ func parseEnvFile(text string, continueComments bool) (map[string]string, error)
 		}
 		name := strings.TrimRight(text[:nameEnd], space)
 		var value string
-		value, text = cutValue(text[nameEnd+1:])
+		value, text = unitwords.CutValue(text[nameEnd+1:])
 		if !isText(name) || !isText(value) {
 			return nil, errNotText
 		}
@@ -50,13 +57,11 @@ func parseEnvFile(text string, continueComments bool) (map[string]string, error)
 // isComment reports whether line starts with "#" or ";".
 func isComment(line string) bool { return line != "" && (line[0] == '#' || line[0] == ';') }
 
-func isNewline(c byte) bool { return c == '\n' || c == '\r' }
-
 // skipComment removes the comment at the start of text, and returns what follows, beginning with the line break. If continued
 // is set, a backslash before a line break extends the comment to the next line.
 func skipComment(text string, continued bool) string {
 	for i := 0; i < len(text); i++ {
-		if isNewline(text[i]) {
+		if unitwords.IsNewline(text[i]) {
 			return text[i:]
 		}
 		if continued && text[i] == '\\' {
@@ -66,74 +71,15 @@ func skipComment(text string, continued bool) string {
 	return ""
 }
 
-// cutValue reads the value of an assignment in an environment file from the start of text, and returns it unquoted. A
-// value is any number of quoted parts, and then a bare part to the end of the line. Unlike in a shell, quotes within
-// the bare part are ordinary characters.
-func cutValue(text string) (value, rest string) {
-	var out strings.Builder
-	for {
-		var part string
-		text = strings.TrimLeft(text, " \t")
-		switch {
-		case strings.HasPrefix(text, "'"):
-			part, text, _ = strings.Cut(text[1:], "'")
-		case strings.HasPrefix(text, `"`):
-			part, text = cutDoubleQuoted(text[1:])
-		default:
-			part, text = cutBare(text)
-			return out.String() + part, text
-		}
-		out.WriteString(part)
-	}
+const space = unitwords.Space
+
+var variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+
+func isAlphanumeric(c byte) bool {
+	return ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 }
 
-// cutDoubleQuoted unescapes text up to the closing double quote, and returns what follows as rest. The opening quote
-// is already removed.
-func cutDoubleQuoted(text string) (value, rest string) {
-	var out []byte
-	for i := 0; i < len(text); i++ {
-		switch text[i] {
-		case '"':
-			return string(out), text[i+1:]
-		case '\\':
-			i++
-			if i == len(text) || text[i] == '\n' { // an escaped line break only continues the line
-				continue
-			}
-			const escapable = "\"\\`$"
-			if strings.IndexByte(escapable, text[i]) < 0 { // before any other character, the backslash stays
-				out = append(out, '\\')
-			}
-			out = append(out, text[i])
-		default:
-			out = append(out, text[i])
-		}
-	}
-	return string(out), ""
-}
+var errNotText = errors.New("it is not UTF-8 text")
 
-// cutBare reads an unquoted value of an environment file from the start of text, up to the end of the line. It removes
-// backslashes and trailing white space. A backslash before a line break continues the value on the next line. rest starts with
-// the line break that ends the value.
-func cutBare(text string) (value, rest string) {
-	var out []byte
-	trimmedLen := 0 // the length of out without trailing white space; space next to a backslash is kept
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case isNewline(c):
-			return string(out[:trimmedLen]), text[i:]
-		case c == '\\':
-			i++
-			if i < len(text) && !isNewline(text[i]) {
-				out = append(out, text[i])
-			}
-			trimmedLen = len(out)
-		default:
-			out = append(out, c)
-			if !isSpace(c) {
-				trimmedLen = len(out)
-			}
-		}
-	}
-	return string(out[:trimmedLen]), ""
-}
+// isText reports whether s is valid UTF-8 without NUL.
+func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }

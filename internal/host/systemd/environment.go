@@ -5,6 +5,8 @@ import (
 	"path"
 	"regexp"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/text/unitwords"
 )
 
 // EnvFile is an EnvironmentFile setting.
@@ -33,7 +35,7 @@ func (l *loader) loadEnvironment() {
 func (l *loader) applyUnsetEnvironment(s setting) {
 	for rest := s.value; rest != ""; {
 		var word string
-		word, rest, _ = cutWord(rest, inEnvironment) // an error leaves both results empty, which ends the loop
+		word, rest, _ = unitwords.CutWord(rest, unitwords.InEnvironment) // an error leaves both results empty, which ends the loop
 		name, value, hasValue := strings.Cut(word, "=")
 		if !hasValue {
 			delete(l.Env, name)
@@ -52,7 +54,7 @@ var assignment = regexp.MustCompile(`\w+=`)
 // that ckpt does not know. It also happens to all variables in the rest of the line after an invalid quote or escape.
 func (l *loader) applyEnvironment(s setting) {
 	for text := s.value; text != ""; {
-		word, rest, err := cutWord(text, inEnvironment)
+		word, rest, err := unitwords.CutWord(text, unitwords.InEnvironment)
 		if err != nil {
 			for _, name := range assignment.FindAllString(text, -1) { // everything like NAME= in the rest of the line
 				l.Uncertain[strings.TrimSuffix(name, "=")] = s.wrapError(err)

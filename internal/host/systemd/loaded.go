@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
+	"github.com/kubeckpt/ckpt/internal/text/unitwords"
 )
 
 var (
@@ -65,7 +66,7 @@ func (u *Units) variablesDiffer(disk *loader, args, shown string) bool {
 	visible := strings.ReplaceAll(environment[1], "[unprintable]", "")
 	for rest := strings.Trim(visible, space); rest != ""; {
 		var word string
-		word, rest, _ = cutWord(rest, inCommand) // after an error, word is empty
+		word, rest, _ = unitwords.CutWord(rest, unitwords.InCommand) // after an error, word is empty
 		name, value, ok := strings.Cut(word, "=")
 		if !ok || !variableName.MatchString(name) {
 			return false // still older versions do not quote such a value

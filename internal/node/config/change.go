@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -31,6 +32,9 @@ func (s *Source) Change(setting string, releases []string) error {
 		return errors.New("the field has no name")
 	}
 	known := knownSettings(releases)
+	if hasSecondSetting(name, text, known) {
+		return errors.New("the value contains another setting; give each setting separately")
+	}
 	goType, isKnown := known[name]
 	if isFlag := isKnown && goType == ""; isFlag { // only fields have a type
 		s.Line = s.Line.With("--" + setting)
@@ -42,6 +46,26 @@ func (s *Source) Change(setting string, releases []string) error {
 	}
 	s.changes = append(slices.Clip(s.changes), c)
 	return nil
+}
+
+// laterName matches what would be the name of a further setting in a value.
+var laterName = lazyregexp.New(`[,;\s]-*([\w./-]+)=`)
+
+// kindsWithPairs are the kinds of flags whose value has KEY=VALUE of its own.
+var kindsWithPairs = []string{"gates", "headers", "labels", "pair", "pairs", "reserved-memory", "taints", "vmodule"}
+
+// hasSecondSetting reports whether text, the value for the field or flag name, runs on into another setting, as in
+// a=x,b=y. If the value has pairs of its own, only a known name starts another setting. JSON is always one value.
+func hasSecondSetting(name, text string, known map[string]string) bool {
+	if json.Valid([]byte(text)) {
+		return false
+	}
+	hasOwnPairs := slices.Contains(kindsWithPairs, flagTable().find(name).kind) || strings.IndexAny(text, "[{") == 0
+	return slices.ContainsFunc(laterName().FindAllStringSubmatch(text, -1), func(match []string) bool {
+		field, _, _ := strings.Cut(match[1], ".")
+		_, isKnown := known[field]
+		return isKnown || !hasOwnPairs
+	})
 }
 
 // parseChange returns the change that sets name, a field or a key such as "systemReserved.cpu", to the value in text.

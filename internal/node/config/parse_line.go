@@ -9,6 +9,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/unitwords"
 )
 
 // maxLine bounds the bytes of a command line. It is the longest single argument that Linux passes to a program.
@@ -96,7 +97,8 @@ var (
 	variableOrComment = lazyregexp.New(`^([A-Z_][A-Z0-9_]*=|\w+=-|[#;])`)
 )
 
-// splitVariable splits the text after the equals sign of a variable. More flags may follow a quoted value.
+// splitVariable splits the text after the equals sign of a variable. The variable may come from a script or from an
+// environment file of systemd, so both must give the same flags.
 func splitVariable(value string) ([]string, error) {
 	args, err := SplitShellWords(value)
 	if err != nil {
@@ -116,6 +118,9 @@ func splitVariable(value string) ([]string, error) {
 	strays := NewLine(args).withoutFlags(func(Flag) bool { return true }).words
 	if slices.ContainsFunc(strays, variableOrComment().MatchString) || (len(args) > 0 && !looksLikeFlag(args[0])) {
 		return nil, errors.New("the variable is followed by other text, such as another variable or a comment")
+	}
+	if assigned, _ := unitwords.CutValue(value); !slices.Equal(unitwords.Fields(assigned), args) {
+		return nil, errors.New("systemd and a shell split this variable differently, because of a quote, a backslash or a line break")
 	}
 	return args, nil
 }

@@ -1,22 +1,23 @@
-package systemd
+// Package unitwords splits text into words as systemd does in units, environment files and variables.
+package unitwords
 
 import (
 	"errors"
-	"regexp"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 )
 
-const space = " \t\r\n"
+// Space is what systemd takes for white space.
+const Space = " \t\r\n"
 
-// dialect is one of the three ways in which systemd splits text into words.
-type dialect int
+// Dialect is one of the three ways in which systemd splits text into words.
+type Dialect int
 
+// The dialects.
 const (
-	inEnvironment dialect = iota // in Environment=: escapes as in C, and an unknown one is an error
-	inCommand                    // in ExecStart= and the like: escapes as in C, and an unknown one stays as it is
-	inVariable                   // in the value of $NAME: a backslash quotes the next byte, and no text is invalid
+	InEnvironment Dialect = iota // in Environment=: escapes as in C, and an unknown one is an error
+	InCommand                    // in ExecStart= and the like: escapes as in C, and an unknown one stays as it is
+	InVariable                   // in the value of $NAME: a backslash quotes the next byte, and no text is invalid
 )
 
 var (
@@ -24,9 +25,9 @@ var (
 	errEscape = errors.New("an escape sequence is not valid")
 )
 
-// cutWord splits off the first word of text, and removes its quotes and escapes as systemd does. systemd's rules depend on
+// CutWord splits off the first word of text, and removes its quotes and escapes as systemd does. systemd's rules depend on
 // where the text is, and d says which apply. rest is the text after the word, without leading space.
-func cutWord(text string, d dialect) (word, rest string, err error) {
+func CutWord(text string, d Dialect) (word, rest string, err error) {
 	var out []byte
 	var quote byte // the quote character that is open, or 0
 	for i := 0; i < len(text); i++ {
@@ -43,22 +44,32 @@ func cutWord(text string, d dialect) (word, rest string, err error) {
 		case quote == 0 && (c == '"' || c == '\''):
 			quote = c
 		case quote == 0 && isSpace(c):
-			return string(out), strings.TrimLeft(text[i:], space), nil
+			return string(out), strings.TrimLeft(text[i:], Space), nil
 		default:
 			out = append(out, c)
 		}
 	}
-	if quote != 0 && d != inVariable { // systemd tolerates an unclosed quote only in the value of a variable
+	if quote != 0 && d != InVariable { // systemd tolerates an unclosed quote only in the value of a variable
 		return "", "", errQuote
 	}
 	return string(out), "", nil
 }
 
+// Fields splits the value of a variable into arguments at unquoted white space, as systemd does for $NAME in a command.
+func Fields(value string) (fields []string) {
+	for rest := strings.TrimLeft(value, Space); rest != ""; {
+		var word string
+		word, rest, _ = CutWord(rest, InVariable) // this never fails for the value of a variable
+		fields = append(fields, word)
+	}
+	return fields
+}
+
 // unescape decodes an escape sequence by the rules of d, one of systemd's ways to split text into words. text is what
 // follows the backslash. value is what the sequence stands for, and size is the number of bytes that it takes in text.
-func (d dialect) unescape(text string) (value string, size int, err error) {
+func (d Dialect) unescape(text string) (value string, size int, err error) {
 	firstByte := text[:min(1, len(text))]
-	if d == inVariable { // in the value of a variable, a backslash only quotes the next byte
+	if d == InVariable { // in the value of a variable, a backslash only quotes the next byte
 		return firstByte, len(firstByte), nil
 	}
 	value, size = decodeEscape(text)
@@ -66,13 +77,13 @@ func (d dialect) unescape(text string) (value string, size int, err error) {
 		return value, size, nil
 	}
 	// The sequence is not valid. That is an error in Environment=, while a command keeps it as it is.
-	if d == inEnvironment {
+	if d == InEnvironment {
 		return "", 0, errEscape
 	}
 	return `\` + firstByte, len(firstByte), nil
 }
 
-func isSpace(c byte) bool { return strings.IndexByte(space, c) >= 0 }
+func isSpace(c byte) bool { return strings.IndexByte(Space, c) >= 0 }
 
 // decodeEscape decodes the escape sequence at the start of text, which is what follows a backslash. It returns the
 // sequence's value and its length in text. The length is 0 if text does not start with a valid sequence.
@@ -99,14 +110,3 @@ func decodeEscape(text string) (value string, size int) {
 	}
 	return string([]byte{byte(r)}), size // a sequence such as \xff stands for one byte, not for a character
 }
-
-var variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
-
-func isAlphanumeric(c byte) bool {
-	return ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
-}
-
-var errNotText = errors.New("it is not UTF-8 text")
-
-// isText reports whether s is valid UTF-8 without NUL.
-func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
