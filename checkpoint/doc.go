@@ -52,9 +52,10 @@
 //
 // # Damage
 //
-// Each version in the file has its own checksum, which covers the stored bytes and does not depend on Go types. If the newest
-// version is damaged, the previous one is used, unless [Options.NoFallBack] is set. If no version is intact, calls fail with
-// [ErrDamaged], unless [Options.StartEmpty] is set.
+// Load, Read and Update give exactly the stored value, or fail with [ErrDamaged] and leave the file unchanged. Each version in the
+// file has its own checksum, which covers the stored bytes and does not depend on Go types. If the newest version is damaged, the
+// State rebuilds it from the previous version or the export, and uses the result only if the file proves that nothing is lost. A
+// program that can rediscover its state may set [Options.StartEmpty], and then continues with whatever is left.
 //
 // If the file is intact but contains only versions that the program does not know, calls fail with [ErrNewer] and the file is not
 // changed. If its value does not fit the program's type, they fail with [ErrIncompatible]. A file in another program's format gives

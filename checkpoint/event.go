@@ -18,8 +18,9 @@ const (
 	Removed Kind = "removed"
 	// Damaged means that no version in the file is intact, so the state starts empty. It is reported only with Options.StartEmpty.
 	Damaged Kind = "damaged"
-	// FellBack means that the newest version is damaged. The State uses the previous version instead or, failing that, the data that
-	// Options.Export wrote. Event.Lost lists the data that only the newest version had.
+	// FellBack means that the newest version is damaged, so the State uses the previous version or the data that Options.Export
+	// wrote. By default, the State does so only if the file proves that nothing is lost. With Options.StartEmpty, data that only the
+	// newest version had can be lost. Event.Lost then lists that data, as far as it can still be read.
 	FellBack Kind = "fell back"
 	// Dropped means that the file contains data that T has no field for. The next Update drops that data. Either another release
 	// wrote the file, or a field was renamed.
@@ -44,7 +45,7 @@ func (e Event) String() string {
 		Missing:  "there is no file, so the state starts empty; this is normal at the first use",
 		Removed:  "the file was removed while this program was running",
 		Damaged:  "the state starts empty",
-		FellBack: "the newest version is damaged, so the previous version is used",
+		FellBack: "the newest version is damaged, so another copy of the value in the file is used",
 		Dropped:  "the file contains data that this program does not know, and an update drops that data",
 		Imported: "the file of the old program was imported",
 	}[e.Kind]
@@ -54,12 +55,18 @@ func (e Event) String() string {
 	if e.Copy != "" {
 		text += "; the old file is kept as " + e.Copy
 	}
-	const most = 20
 	if len(e.Lost) > 0 {
-		text += "; affected members: " + strings.Join(e.Lost[:min(most, len(e.Lost))], ", ")
+		text += "; affected members: " + listMembers(e.Lost)
 	}
-	if len(e.Lost) > most {
-		text += fmt.Sprintf(" and %d more", len(e.Lost)-most)
+	return text
+}
+
+// listMembers returns the first paths of a list for a message.
+func listMembers(paths []string) string {
+	const most = 20
+	text := strings.Join(paths[:min(most, len(paths))], ", ")
+	if len(paths) > most {
+		text += fmt.Sprintf(" and %d more", len(paths)-most)
 	}
 	return text
 }

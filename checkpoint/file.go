@@ -33,14 +33,14 @@ func (s *State[T]) decode(text []byte) (reading[T], error) {
 		// The file has a State 1 envelope, and other members next to it. If those members are valid on their own, the file is not
 		// damaged: the old program was the last to write it.
 		r, err := s.decodeFile(statefile.Parse(f.Legacy, checksummed...), f.Legacy)
-		if err == nil || errors.Is(err, errImportFailed) {
+		if err == nil && !s.legacyIsUnchanged(f, r.value) || errors.Is(err, errImportFailed) {
 			r.payload = nil
 			r.events = append(r.events, Event{Kind: Dropped, Lost: []string{statefile.EnvelopeMember}})
 			return r, err
 		}
 	}
 	r, err := s.decodeFile(f, text)
-	if errors.Is(err, ErrDamaged) {
+	if errors.Is(err, ErrDamaged) && !errors.Is(err, ErrNewer) { // the release that wrote the file may still read it
 		r, err = s.startEmpty(err)
 	}
 	r.guards = s.oldMembers(f)
@@ -58,34 +58,45 @@ func (s *State[T]) decodeFile(f statefile.File, text []byte) (r reading[T], err 
 		return r, fmt.Errorf("%w: the checksum covers only a part of the file, so the file was not changed; "+
 			"if a version has its own checksum, mark it as Checksummed, and otherwise set Options.Import", ErrIncompatible)
 	}
-	links := s.version.Links()
-	at := slices.IndexFunc(links, func(l chain.Link) bool { return f.Version(l.Name).Intact })
-	if at < 0 {
-		return s.decodeWithoutVersion(f, text)
+	if foreign && s.hasMisnamedVersion(f) {
+		return r, fmt.Errorf("%w: the name of a version has changed", ErrDamaged)
 	}
-	read := f.Version(links[at].Name)
-	fellBack := f.Damaged && at > 0
-	if fellBack && s.options.NoFallBack {
-		return r, fmt.Errorf("%w: no checksum matches version %s", ErrDamaged, s.version.Name())
+	if !foreign && f.Check() != nil {
+		return s.decodeDamaged(f)
 	}
-	r.value, err = s.decodeVersion(read.Name, read.JSON)
+	for _, link := range s.version.Links() {
+		if version := f.Version(link.Name); version.Intact {
+			return s.decodeDocument(f, chain.Document{Version: version.Name, JSON: version.JSON})
+		}
+	}
+	if len(f.Intact()) == 0 && f.Fault == nil && !statefile.Signed(text) {
+		return r, fmt.Errorf("%w: it was not written by a State, so it was not changed; "+
+			"if an earlier release of this program wrote it, set Options.Import", ErrIncompatible)
+	}
+	return r, s.whyUnreadable(f)
+}
+
+// indexOf returns the position of a version in the chain, which starts with the newest.
+func (s *State[T]) indexOf(version string) int {
+	return slices.Index(s.options.Version.Names(), version)
+}
+
+// decodeDocument returns the value in one version of a file, and the events about what that value leaves out.
+func (s *State[T]) decodeDocument(f statefile.File, doc chain.Document) (r reading[T], err error) {
+	r.value, err = s.decodeVersion(doc.Version, doc.JSON)
 	if err != nil {
 		return r, fmt.Errorf("%w: %w; the file is intact, so run the release that wrote it, or correct Options.Version", ErrIncompatible, err)
 	}
 	if f.Format == statefile.State1 {
 		r.events = append(r.events, Event{Kind: Imported})
 	}
-	if fellBack {
-		if err := s.addFellBack(&r, f); err != nil {
-			return r, err
-		}
-	}
-	unknown, err := links[at].Dropped(read.Name, read.JSON)
-	if lost := append(s.unreadMembers(f, read), unknown...); len(lost) > 0 {
+	at := s.indexOf(doc.Version)
+	unknown, err := s.version.Links()[at].Dropped(doc.Version, doc.JSON)
+	if lost := append(s.unreadMembers(f, doc), unknown...); len(lost) > 0 {
 		r.events = append(r.events, Event{Kind: Dropped, Lost: lost})
 	}
 	if len(r.events) == 0 && at == 0 {
-		r.payload = read.JSON
+		r.payload = doc.JSON
 	}
 	return r, err
 }
@@ -99,18 +110,10 @@ func (s *State[T]) decodeVersion(name string, data []byte) (T, error) {
 	return value, err
 }
 
-// addFellBack adds a FellBack event to r. The event lists what the damaged newest version has and r.value lacks.
-func (s *State[T]) addFellBack(r *reading[T], f statefile.File) error {
-	now, err := json.Marshal(&r.value)
-	newest := s.version.Name()
-	r.events = append(r.events, Event{Kind: FellBack, Lost: roundtrip.Lost(newest, f.Version(newest).JSON, now)})
-	return err
-}
-
 // unreadMembers lists the JSON members outside the version that was read, which an Update will drop. These are members that other
 // programs added, a damaged export, and unknown or stale versions. Each such version is followed by the members in which it differs
 // from the version that was read.
-func (s *State[T]) unreadMembers(f statefile.File, read statefile.Version) []string {
+func (s *State[T]) unreadMembers(f statefile.File, read chain.Document) []string {
 	lost := slices.Clone(f.Others)
 	names := s.options.Version.Names()
 	if f.Export != nil && !f.Export.Intact {
@@ -126,32 +129,26 @@ func (s *State[T]) unreadMembers(f statefile.File, read statefile.Version) []str
 	return slices.Compact(lost)
 }
 
-// decodeWithoutVersion handles a file that has no intact version that this program knows. It falls back to an intact export if it
-// may. Otherwise it returns an error that says what is wrong with the file.
-func (s *State[T]) decodeWithoutVersion(f statefile.File, text []byte) (r reading[T], err error) {
+// whyUnreadable returns the error for a file that has no intact version that this program knows.
+func (s *State[T]) whyUnreadable(f statefile.File) error {
 	switch {
 	case len(f.Intact()) > 0:
-		return r, fmt.Errorf("%w: it has version %q, but this program knows only %q; run the release that wrote the file",
+		err := fmt.Errorf("%w: it has version %q, but this program knows only %q; run the release that wrote the file",
 			ErrNewer, f.Intact(), s.options.Version.Names())
-	case f.Export != nil && f.Export.Intact && s.options.Import != nil && !s.options.NoFallBack:
-		r.value, err = s.importFile(text)
-		if err == nil {
-			err = s.addFellBack(&r, f)
+		if f.Damaged {
+			return fmt.Errorf("%w, and %w", ErrDamaged, err)
 		}
-		return r, err
+		return err
 	case f.Fault != nil:
-		return r, fmt.Errorf("%w: %w", ErrDamaged, f.Fault)
-	case !statefile.Signed(text):
-		return r, fmt.Errorf("%w: it was not written by a State, so it was not changed; "+
-			"if an earlier release of this program wrote it, set Options.Import", ErrIncompatible)
+		return fmt.Errorf("%w: %w", ErrDamaged, f.Fault)
 	}
-	return r, fmt.Errorf("%w, or needs Options.Import: no checksum matches", ErrDamaged)
+	return fmt.Errorf("%w, or needs Options.Import: no checksum matches", ErrDamaged)
 }
 
 // startEmpty handles a damaged file. It returns an empty value if Options.StartEmpty is set, and otherwise the error with advice.
 func (s *State[T]) startEmpty(damage error) (r reading[T], err error) {
 	if !s.options.StartEmpty {
-		return r, fmt.Errorf("%w; to start with an empty state, move the file away when nothing that it records is in use", damage)
+		return r, fmt.Errorf("%w; restore the file, or move it away to start with an empty state when nothing that it records is in use", damage)
 	}
 	return s.emptyReading(Event{Kind: Damaged, Err: damage})
 }

@@ -149,7 +149,7 @@ func TestManagersOfAllReleases(t *testing.T) {
 	}
 }
 
-// Neither an older version, nor an earlier write, nor the legacy part stands in silently.
+// Neither an older version, nor an earlier write, nor the legacy part stands in for lost data.
 func TestDamagedState1(t *testing.T) {
 	for _, sample := range []string{"state-legacy-json-v3", "state-older-wrote"} {
 		text := readFile(t, "testdata/state1/"+sample+"/claims")
@@ -159,12 +159,8 @@ func TestDamagedState1(t *testing.T) {
 		for i := 0; i < len(text); i += effort.Every(1) {
 			flipped := bytes.Clone(text)
 			flipped[i] ^= 1
-			for _, o.NoFallBack = range []bool{false, true} {
-				got, told, err := loadText(t, flipped, o)
-				fellBack := !o.NoFallBack && slices.Contains(told.kinds(), checkpoint.FellBack) && len(got.Claims) == len(want.Claims)
-				if !errors.Is(err, checkpoint.ErrDamaged) && !reflect.DeepEqual(got, want) && !fellBack {
-					t.Fatalf("%s: got %v, %v and the error %v, want the value, a fallback or ErrDamaged", flipped, got, told, err)
-				}
+			if got, _, err := loadText(t, flipped, o); !errors.Is(err, checkpoint.ErrDamaged) && !reflect.DeepEqual(got, want) {
+				t.Fatalf("%s: got %v and the error %v, want the value or ErrDamaged", flipped, got, err)
 			}
 			if got, _, err := loadText(t, text[:i], o); err == nil {
 				t.Fatalf("%s: got %v, want an error for a truncated file", text[:i], got)

@@ -112,9 +112,7 @@ func TestDamageBesideAnExport(t *testing.T) {
 				damaged[i] ^= bit
 				must(t, afero.WriteFile(disk, dir+"/claims", damaged, 0o600))
 				got, err := a.port.load(disk)
-				// With one version, damage to its syntax leaves nothing to read.
-				refused := errors.Is(err, checkpoint.ErrDamaged) && !json.Valid(damaged)
-				if !refused && (err != nil || !maps.Equal(got, uidsOf("a", "b"))) {
+				if err != nil || !maps.Equal(got, uidsOf("a", "b")) {
 					t.Errorf("%s: want claims a and b from %s, got %v and the error %v", a.name, damaged, got, err)
 				}
 			}
@@ -138,10 +136,6 @@ func TestEventsOfAnExport(t *testing.T) {
 		if good := statefile.Parse([]byte(text)).Check() == nil; good != (text == file) {
 			t.Errorf("%s: Check says good: %v, want the opposite", text, good)
 		}
-	}
-	port.options.NoFallBack = true
-	if _, _, err := loadText(t, []byte(strings.Replace(file, `"a":true`, `"b":true`, 1)), port.options); !errors.Is(err, checkpoint.ErrDamaged) {
-		t.Errorf("with NoFallBack: got %v, want ErrDamaged", err)
 	}
 }
 

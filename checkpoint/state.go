@@ -16,11 +16,13 @@ import (
 )
 
 var (
-	// ErrDamaged means that no version in the file is intact. A file in another program's format can give this error too, and needs
-	// Options.Import. If the program can rebuild its state from other sources, see Options.StartEmpty.
+	// ErrDamaged means that the file is damaged, and that the rest of it does not prove what was stored. A file in another program's
+	// format can give this error too, and needs Options.Import. If the program can rebuild its state from other sources, see
+	// Options.StartEmpty.
 	ErrDamaged = errors.New("the file is damaged")
-	// ErrNewer means that the file is intact, but contains only versions that this program does not know. Run the release that wrote
-	// it. That can be an older release, if its versions were removed from Options.Version.
+	// ErrNewer means that the file has intact versions, but this program knows none of them. Run the release that wrote the file. That
+	// can be an older release, if its versions were removed from Options.Version. If another version in the file is damaged, the error
+	// also matches ErrDamaged.
 	ErrNewer = errors.New("the file was written by a newer release")
 	// ErrIncompatible means that this program cannot read the file, although it shows no damage. Either its value does not fit the
 	// program's type, or the State can tell that the file has another program's format. Update does not change a file that gives this
@@ -34,15 +36,13 @@ var (
 type Options[T any] struct {
 	// Version is the newest version of the value. The default is "v1", with no earlier versions.
 	Version migrate.Version[T]
-	// StartEmpty makes the State continue with an empty value if the file is damaged, or is removed while the program runs. Set it
-	// only if the program can rebuild its state from other sources.
+	// StartEmpty makes the State continue if the file is damaged, or is removed while the program runs. The State uses the previous
+	// version or the export if one is intact, even if it lacks data. Otherwise it uses an empty value. Set this option only if the
+	// program can rebuild its state from other sources.
 	//
 	// Without Import, this option can empty another program's intact file. A file looks damaged if it is not JSON, or if it begins
 	// with a member "checksum" that the State cannot verify.
 	StartEmpty bool
-	// NoFallBack treats the whole file as damaged if its newest version is damaged, instead of using the previous version. Set it if
-	// the down function leaves out data that must not be lost.
-	NoFallBack bool
 	// Import reads the file of the old program: the last release that did not use a State. It is called for every file that no State
 	// wrote, including damaged files. It must therefore verify the old checksum, and return an error for any content that it does
 	// not recognize. The first Update keeps a copy of the imported file. A file of the form {"checksum":…,"v1":{…}} needs no Import
@@ -51,8 +51,8 @@ type Options[T any] struct {
 	// An error means that the file is damaged, unless it matches ErrNewer, ErrIncompatible, errors.ErrUnsupported, fs.ErrNotExist
 	// or fs.ErrPermission, or comes from a context, the network or a system call.
 	//
-	// Import is never called for a file that starts like a State's own, with the members checksum, checksums and a version. If the
-	// State cannot read such a file, it treats the file as damaged.
+	// Import is never called for a file that starts like a State's own, with the members checksum, checksums and a version. If such
+	// a file is damaged, Import may be called with only the members that Export wrote.
 	Import func(file []byte) (T, error)
 	// Export returns the JSON object that the old program would write for a value. The members of that object are written next to
 	// the versions, so that a rollback to the old program loses nothing. After a rollback, Import reads what the old program wrote.

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"syscall"
@@ -35,55 +34,6 @@ func TestTypeOfDependencyGrows(t *testing.T) {
 	got, err := s.Load()
 	if err != nil || len(got.Claims["a"]) != 1 || len(told) != 0 {
 		t.Errorf("loaded %v, %v, told %v", got, err, told)
-	}
-}
-
-// Whichever byte is changed, one of the two versions in the file is used.
-func TestOneVersionIsEnough(t *testing.T) {
-	store, err := filestore.Open(afero.NewMemMapFs(), "/")
-	must(t, err)
-	load := func(text []byte) (claimsV2, events, error) {
-		must(t, store.Write("claims", text))
-		var told events
-		s, err := checkpoint.OpenIn(store, "claims", &checkpoint.Options[claimsV2]{Version: v2, Observe: told.add})
-		must(t, err)
-		got, err := s.Load()
-		_, _ = s.Load() // tells nothing again
-		return got, told, err
-	}
-	s, err := checkpoint.OpenIn(store, "claims", &checkpoint.Options[claimsV2]{Version: v2})
-	must(t, err)
-	must(t, s.Update(t.Context(), prepare("a", claimV2{"gpu-0", true})))
-	want, err := s.Load()
-	must(t, err)
-	reduced, err := up(down(want))
-	must(t, err)
-	text, err := store.Read("claims")
-	must(t, err)
-	older := 0
-	for i := range text {
-		for _, b := range []byte{text[i] ^ 1, text[i] ^ 0x20, 0, 0xff, '"', '}', ' ', '1', ','} {
-			if b == text[i] {
-				continue
-			}
-			changed := bytes.Clone(text)
-			changed[i] = b
-			got, told, err := load(changed)
-			switch {
-			case err == nil && reflect.DeepEqual(got, want):
-			case err == nil && reflect.DeepEqual(got, reduced) && slices.Contains(told.kinds(), checkpoint.FellBack):
-				older++
-			default:
-				t.Errorf("byte %d from %q to %q: %v, %v, told %v", i, text[i], b, got, err, told)
-			}
-		}
-	}
-	t.Logf("%d bytes, the older version was used %d times", len(text), older)
-
-	// It says what the older one lacks.
-	got, told, err := load(bytes.Replace(text, []byte(`"gpu-0","Shared"`), []byte(`"gpu-9","Shared"`), 1))
-	if err != nil || got.Claims["a"].Device != "gpu-0" || len(told) != 1 || !slices.Contains(told[0].Lost, "v2.Claims.a.Shared") {
-		t.Errorf("got %v, %v, told %v", got, err, told)
 	}
 }
 

@@ -63,7 +63,8 @@ func TestNewerIsNotThrownAway(t *testing.T) {
 	must(t, err)
 	must(t, os.WriteFile(path, bytes.Replace(text, []byte(`"a":"gpu-0"`), []byte(`"a":"gpu-9"`), 1), 0o600))
 	old := open(t, path, &checkpoint.Options[claimsV1]{StartEmpty: true})
-	if err := old.Update(t.Context(), func(*claimsV1) error { return nil }); !errors.Is(err, checkpoint.ErrNewer) {
+	if err := old.Update(t.Context(), func(*claimsV1) error { return nil }); !errors.Is(err, checkpoint.ErrNewer) ||
+		!errors.Is(err, checkpoint.ErrDamaged) {
 		t.Errorf("the older release: %v", err)
 	}
 	if err := old.Delete(t.Context()); !errors.Is(err, checkpoint.ErrNewer) {
@@ -71,20 +72,6 @@ func TestNewerIsNotThrownAway(t *testing.T) {
 	}
 	if v, err := s.Load(); err != nil || !v.Claims["a"].Shared {
 		t.Errorf("the newer release: %v, %v", v, err)
-	}
-}
-
-// Who cannot do with the older version gets an error.
-func TestNoFallBack(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "claims")
-	o := &checkpoint.Options[claimsV2]{Version: v2, NoFallBack: true}
-	must(t, open[claimsV1](t, path, nil).Update(t.Context(), func(*claimsV1) error { return nil }))
-	must(t, open(t, path, o).Update(t.Context(), prepare("a", claimV2{"gpu-0", true}))) // an upgrade is none
-	text, err := os.ReadFile(path)
-	must(t, err)
-	must(t, os.WriteFile(path, bytes.Replace(text, []byte("true"), []byte("null"), 1), 0o600))
-	if v, err := open(t, path, o).Load(); !errors.Is(err, checkpoint.ErrDamaged) {
-		t.Errorf("got %v, %v", v, err)
 	}
 }
 
@@ -104,7 +91,7 @@ func TestWhatIsDroppedIsKept(t *testing.T) {
 			text, err := os.ReadFile(path)
 			must(t, err)
 			must(t, os.WriteFile(path, bytes.Replace(text, []byte("true"), []byte("trux"), 1), 0o600))
-			return open(t, path, &checkpoint.Options[claimsV2]{Observe: observe, Version: v2}).Update(t.Context(), prepare("b", claimV2{}))
+			return open(t, path, &checkpoint.Options[claimsV2]{Observe: observe, Version: v2, StartEmpty: true}).Update(t.Context(), prepare("b", claimV2{}))
 		},
 	} {
 		path := filepath.Join(t.TempDir(), "claims")

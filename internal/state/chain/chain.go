@@ -47,6 +47,9 @@ type Link struct {
 	Verify      func(data []byte) error // decodes and verifies data; nil unless the version is Sealed or Verified
 	WasGuessed  func(data []byte) bool  // reports whether data that fails Verify is intact, but has forms that Sealed has guessed
 
+	// Convert turns a document of an earlier version into the one that a State writes if this version is its newest.
+	Convert func(Document) (Document, error)
+
 	// These are the functions of the same names in package roundtrip, for the version's Go type.
 	MemberNames func() []string
 	HasMember   func(name string) bool
@@ -141,6 +144,7 @@ func (v Version[T]) Links() []Link {
 		HasMember:   roundtrip.HasMember[T],
 		Dropped:     roundtrip.Dropped[T],
 		WasGuessed:  func(data []byte) bool { return v.unmarshalGuessed(data) != nil },
+		Convert:     v.convert,
 	}
 	if v.isChecked() {
 		newest.Verify = func(data []byte) error {
@@ -172,6 +176,16 @@ func (v Version[T]) Decode(d Document) (value T, err error) {
 		roundtrip.Fill(&value)
 	}
 	return value, err
+}
+
+// convert implements Link.Convert.
+func (v Version[T]) convert(d Document) (Document, error) {
+	value, err := v.Decode(d)
+	if err != nil {
+		return Document{}, err
+	}
+	roundtrip.Fill(&value) // a State stores empty maps, even in a Sealed version
+	return v.EncodeAs(v.Name(), &value)
 }
 
 // unmarshal decodes JSON of the version v itself, without any conversion. If v is Sealed or Verified, the value must pass that check.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -29,6 +30,7 @@ type Export struct {
 	Members  []string          `json:"members"`  // their names, sorted
 	Checksum checksum.Checksum `json:"checksum"` // covers a compact JSON object with only these members
 	Intact   bool              `json:"-"`        // the members in the file match Checksum
+	Object   []byte            `json:"-"`        // a compact JSON object with those of the members that the file has
 }
 
 // EncodeWithExport returns the State2 file of docs, which are given newest first, in a form that also survives a rollback to the
@@ -124,8 +126,19 @@ func takeExport(members object) *Export {
 			delete(members, name)
 		}
 	}
-	export.Intact = checksum.New(exported.canonical()) == export.Checksum
+	export.Object = exported.canonical()
+	export.Intact = checksum.New(export.Object) == export.Checksum
 	return &export
+}
+
+// salvageExport returns the export of a file that is not valid JSON, or nil. The export is at the end of the file, so damage before it
+// leaves it readable.
+func salvageExport(text []byte) *Export {
+	at := bytes.LastIndex(text, []byte(`"`+exportMember+`":{"members":`))
+	if at < 0 {
+		return nil
+	}
+	return takeExport(membersOf(slices.Concat([]byte("{"), text[at:])))
 }
 
 // takeGuards removes the guards from members, and returns their names, sorted.
@@ -144,6 +157,8 @@ func takeGuards(members object) (names []string) {
 	return names
 }
 
+var nextIsVersion = regexp.MustCompile(`^\s*,\s*"v[1-9]`)
+
 // rewrittenByOldProgram reports whether the old program (the release that had no State yet) has rewritten a file that has an
 // export for it. f is what was parsed from text. Such a file fails its checks, and must be told from a damaged one.
 //
@@ -155,6 +170,11 @@ func rewrittenByOldProgram(text []byte, f File) bool {
 		return false
 	}
 	exportOffset, _ := roundtrip.MemberSpan(text, exportMember)
+	// Damage to the names in "exported" can make an exported member look like a version. The real versions then still follow the
+	// list of checksums.
+	if _, listEnd := roundtrip.MemberSpan(text, sumsMember); listEnd < exportOffset && nextIsVersion.Match(text[listEnd:]) {
+		return false
+	}
 	// Any version would do, because all of them are on the same side of "exported".
 	versionOffset, _ := roundtrip.MemberSpan(text, f.Versions[0].Name)
 	return exportOffset < versionOffset

@@ -29,13 +29,14 @@ type envelope struct {
 		SHA256     string
 		FNV32a     checksum.Checksum
 	}
-	// Legacy names the members beside the envelope that are for the old program, and has their digest. It is nil if there are
-	// none.
-	Legacy *struct {
-		Members []string
-		SHA256  string
-	}
-	Seal string // the SHA-256 of the envelope; see the method seal
+	Legacy *legacyPart // nil if there are no members beside the envelope
+	Seal   string      // the SHA-256 of the envelope; see the method seal
+}
+
+// A legacyPart names the members beside the envelope that are for the old program, and has their digest.
+type legacyPart struct {
+	Members []string
+	SHA256  string
 }
 
 // envelopeSigns recognizes a damaged envelope, so that the legacy part beside it is not taken
@@ -69,12 +70,21 @@ func parseState1(members object) File {
 				delete(members, name)
 			}
 		} else {
-			file.Legacy = legacy // they have changed since the State wrote them
+			file.Legacy, file.legacyPart = legacy, env.Legacy // they have changed since the State wrote them
 		}
 	}
 	delete(members, EnvelopeMember)
 	file.Others = sorted.Keys(members)
 	return file
+}
+
+// LegacyHad reports whether f.Legacy, with doc in the place of its member of that name, is what the State wrote. f.Legacy must not be
+// nil.
+func (f File) LegacyHad(doc chain.Document) bool {
+	members := object{}
+	maps.Copy(members, membersOf(f.Legacy))
+	members[doc.Version] = doc.JSON
+	return digest(members.only(f.legacyPart.Members)) == f.legacyPart.SHA256
 }
 
 // versions returns the versions in the envelope, each checked against its checksums. latest are those of the last write, and stale
@@ -87,7 +97,7 @@ func (e envelope) versions() (latest, stale []Version) {
 	}
 	for _, v := range e.Versions {
 		intact := digest(v.Payload) == v.SHA256 && checksum.OfString(string(v.Payload)) == v.FNV32a
-		version := Version{Name: versionName(v.Version), JSON: v.Payload, Intact: intact}
+		version := Version{Name: versionName(v.Version), JSON: v.Payload, Intact: intact, sha256: v.SHA256}
 		if v.Generation == lastGeneration {
 			latest = append(latest, version)
 		} else {

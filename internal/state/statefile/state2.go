@@ -35,6 +35,9 @@ func parseState2(text []byte, members object, selfChecked []string) File {
 		// only its own members, so the versions are out of date and are ignored.
 		return File{Format: Foreign, Others: file.Export.Members}
 	}
+	if badSyntax {
+		file.Export = salvageExport(text)
+	}
 	if len(file.Intact()) == 0 { // as a last resort, search the raw text for versions
 		if salvaged := salvage(text); len(salvaged.Intact()) > 0 {
 			salvaged.Export, salvaged.Guards = file.Export, file.Guards

@@ -38,6 +38,10 @@ type File struct {
 	// Legacy is a JSON object with the members that a State1 file has for the old program. It is nil unless those members have
 	// changed since the State wrote them.
 	Legacy []byte
+
+	text       []byte      // the whole file
+	header     []byte      // see headerOf; nil for a State1 file
+	legacyPart *legacyPart // what the envelope of a State1 file says about Legacy
 }
 
 // A Version is one copy of the stored value, in one version of its schema. A file can have several, such as v1 and v2, so
@@ -46,6 +50,8 @@ type Version struct {
 	Name   string // such as "v2"
 	JSON   []byte // the encoded value
 	Intact bool   // JSON matches its checksum
+
+	sha256 string // the digest that the envelope of a State1 file has for it
 }
 
 // Version returns the version of that name, or the zero Version.
@@ -75,8 +81,11 @@ func Parse(text []byte, selfChecked ...string) File {
 	if isState1(text, members) {
 		f = parseState1(members)
 	} else {
+		header := headerOf(text, members) // before parseState2 deletes members
 		f = parseState2(text, members, selfChecked)
+		f.header = header
 	}
+	f.text = text
 	if members == nil {
 		if fault := jsonfault.Find(text); fault != nil {
 			f.Fault = fmt.Errorf("invalid JSON at byte %d: %w", fault.Offset, fault.Err)
@@ -102,7 +111,7 @@ func isState1(text []byte, members object) bool {
 }
 
 // Check returns an error for the first sign that the file has changed since a checkpoint.State wrote it, or nil if there is none.
-// It is stricter than a State, which can still read a file with one damaged version if another version is intact.
+// It is stricter than a State, which can still read a damaged file if the rest of the file proves the value.
 func (f File) Check() error {
 	if f.Fault != nil {
 		return f.Fault

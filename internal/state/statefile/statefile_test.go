@@ -39,7 +39,11 @@ func FuzzParse(f *testing.F) {
 	f.Add(exported)
 	f.Add(EncodeWithGuards(docs, []string{"kind"}))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		Parse(text, "v2")
+		damaged := Parse(text, "v2")
+		if found := damaged.Find("v2"); found != nil && !damaged.Confirms(chain.Document{Version: "v2", JSON: found}) {
+			t.Errorf("%s is found, but not confirmed", found)
+		}
+		damaged.MayHaveHad("v3", docs[0])
 		if file := Parse(text); file.Format != Foreign && file.Check() == nil && (len(file.Intact()) == 0 || !json.Valid(text)) {
 			t.Errorf("intact: %q, fault: %v", file.Intact(), file.Fault)
 		}

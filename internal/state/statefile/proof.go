@@ -1,0 +1,119 @@
+package statefile
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/state/chain"
+)
+
+// This file says what a damaged file still proves. It searches the text, because damage can break the JSON anywhere.
+
+// Find returns the JSON of the named version, if the file still has that JSON and its checksum. Otherwise it returns nil.
+func (f File) Find(name string) []byte {
+	hasChecksum := func(data []byte) bool { return f.hasChecksum(chain.Document{Version: name, JSON: data}) }
+	if data := f.Version(name).JSON; data != nil && hasChecksum(data) {
+		return data
+	}
+	values := f.ValuesNamedLike(name)
+	if i := slices.IndexFunc(values, hasChecksum); i >= 0 {
+		return values[i]
+	}
+	return nil
+}
+
+// ValuesNamedLike returns each JSON value in the file that follows the text "name":, in which one byte may be damaged.
+func (f File) ValuesNamedLike(name string) (values [][]byte) {
+	label := `"` + name + `":`
+	budget := 16 * len(f.text) // values can be nested in each other, so the work needs a limit
+	for start := len(label); start < len(f.text) && budget > 0; start++ {
+		if !differsInOneByteAtMost(f.text[start-len(label):start], label) {
+			continue
+		}
+		reader := bytes.NewReader(f.text[start:])
+		var value json.RawMessage
+		if json.NewDecoder(reader).Decode(&value) == nil {
+			values = append(values, compact(value))
+			budget -= len(value)
+		} else {
+			budget -= int(reader.Size()) - reader.Len()
+		}
+	}
+	return values
+}
+
+// differsInOneByteAtMost compares two texts of the same length.
+func differsInOneByteAtMost(text []byte, want string) bool {
+	for i := range text {
+		if text[i] != want[i] {
+			return string(text[i+1:]) == want[i+1:]
+		}
+	}
+	return true
+}
+
+// Confirms reports whether the State wrote exactly doc, which the caller has rebuilt from another part of the file.
+//
+// Normally the checksum of doc is in the file. If that checksum is damaged, the text of doc must be there. But the text alone proves
+// nothing: if only the newest version has a count, damage that turns 1 into 0 gives the text that a conversion gives too.
+func (f File) Confirms(doc chain.Document) bool {
+	if f.hasChecksum(doc) {
+		return true
+	}
+	isText := func(value []byte) bool { return bytes.Equal(value, doc.JSON) }
+	return f.AlmostHasChecksum(doc) && slices.ContainsFunc(f.ValuesNamedLike(doc.Version), isText)
+}
+
+func (f File) hasChecksum(doc chain.Document) bool {
+	if f.Format == State1 {
+		return digest(doc.JSON) == f.Version(doc.Version).sha256
+	}
+	return bytes.Contains(f.header, fmt.Append(nil, sumOf(doc)))
+}
+
+// AlmostHasChecksum reports whether the file has the checksum of doc with slight damage. The checksum of another text would differ
+// in nearly all digits.
+func (f File) AlmostHasChecksum(doc chain.Document) bool {
+	return containsAlmost(f.header, fmt.Sprint(sumOf(doc)))
+}
+
+// MayHaveHad reports whether the State may have written the version that is named newer, beside the older version doc.
+func (f File) MayHaveHad(newer string, doc chain.Document) bool {
+	if f.Format == State1 { // the seal covers the list of versions
+		return f.Version(newer).Name != ""
+	}
+	// The last checksum in the list is that of the newest version. If it belongs to a version that is still there, none is missing.
+	isLast := func(d chain.Document) bool {
+		end := fmt.Sprint(sumOf(d)) + endOfList
+		return containsAlmost(f.header, "["+end) || containsAlmost(f.header, ","+end)
+	}
+	return !isLast(doc) && !slices.ContainsFunc(f.Versions, func(v Version) bool {
+		other := chain.Document{Version: v.Name, JSON: v.JSON}
+		return f.hasChecksum(other) && isLast(other)
+	})
+}
+
+// endOfList follows the last checksum in the header of a State2 file.
+const endOfList = `],"v`
+
+// headerOf returns the text in which the checksums of a State2 file are, without white space. That is the start of the file. The list
+// of checksums is added, in case another program has reordered the members.
+func headerOf(text []byte, members object) []byte {
+	const withIndentation = 4 * headSize
+	start := bytes.Join(bytes.Fields(text[:min(withIndentation, len(text))]), nil)
+	list := bytes.TrimSuffix(compact(members[sumsMember]), []byte("]"))
+	return slices.Concat(start[:min(headSize, len(start))], []byte(" "), list[:min(headSize, len(list))], []byte(endOfList))
+}
+
+// containsAlmost reports whether text contains want, except that two adjacent bytes may be replaced by up to three others.
+func containsAlmost(text []byte, want string) bool {
+	var forms []string
+	for i := range len(want) - 1 {
+		forms = append(forms, regexp.QuoteMeta(want[:i])+".{0,3}"+regexp.QuoteMeta(want[i+2:]))
+	}
+	return regexp.MustCompile(strings.Join(forms, "|")).Match(text)
+}
