@@ -33,6 +33,7 @@ func (r *reader) readConfig(line config.Line) error {
 		line = r.moveGatesToFlag(line)
 	}
 	r.readSource(line)
+	r.checkEmptyFlags()
 	if own := r.readOverriddenSource(); own != nil {
 		r.snap.OverriddenSource, r.snap.Overridden = *own, new(own.Config())
 	}
@@ -58,6 +59,20 @@ func (r *reader) readSource(line config.Line) {
 	if err := r.readDropIns(); err != nil {
 		r.snap.Gaps.Add(gap.Config, cmp.Or(r.opts.ConfigDir, line.DropInDir), err)
 	}
+}
+
+// checkEmptyFlags adds a gap if the caller has given an empty list of flags, and nothing else describes the kubelet. That list
+// is also what a failed command substitution leaves, so the caller has to confirm that the kubelet has only its defaults.
+func (r *reader) checkEmptyFlags() {
+	isEmpty := r.opts.Flags != nil && len(r.opts.Flags.Args()) == 0
+	hasConfig := r.snap.Source.Main != nil || r.snap.Source.Dir != nil
+	if !isEmpty || hasConfig || r.opts.NoConfig || r.snap.Gaps.Has(gap.Config) {
+		return
+	}
+	r.snap.DefaultConfigNote = ""
+	r.snap.Gaps = append(r.snap.Gaps, gap.Gap{Part: gap.Config,
+		Err:  errors.New("--kubelet-flags is empty, and no configuration file was found"),
+		Next: "give all of the kubelet's flags with --kubelet-flags; if it has no flags and no configuration file, add --config ''"})
 }
 
 // readOverriddenSource returns the node's own configuration if the user has given other files or flags in its place. It

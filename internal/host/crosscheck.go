@@ -35,7 +35,8 @@ func (ch crossChecker) crossCheck() {
 			check()
 		}
 	}
-	checks := []func(){ch.checkOmittedConfig, ch.checkGatedDropIns, ch.checkMovedDir, ch.checkVendorSettings, ch.checkVendorPolicies, ch.checkSimulation}
+	checks := []func(){ch.checkOmittedConfig, ch.checkGatedDropIns, ch.checkMovedDir, ch.checkPresumedDir,
+		ch.checkVendorSettings, ch.checkVendorPolicies, ch.checkSimulation}
 	for _, check := range checks {
 		canSimulateStart := ch.snap.FilesOnlyGap() == nil
 		if canSimulateStart {
@@ -206,6 +207,25 @@ func (ch crossChecker) checkMovedDir() {
 		// The copy has the directory pods, but may have left out some of its content. So a second sign is needed: a container
 		// has exclusive CPUs, although no static policy is in use.
 		ch.snap.StrayPods = !mayUseStaticPolicy(ch.snap) && slices.ContainsFunc(guaranteedPods, hasPinnedContainer)
+	}
+}
+
+// checkPresumedDir adds a gap if the caller's --config stands in for a service that was not found, and nothing shows that the
+// kubelet uses the default directory. A configuration file cannot say that, because only the flag --root-dir moves the directory.
+func (ch crossChecker) checkPresumedDir() {
+	n, opts := ch.snap, ch.opts
+	standsInForService := (opts.Config != "" || opts.NoConfig) && opts.Flags == nil && n.Origin == node.Presumed
+	isDirKnown := n.RootDir != "" || opts.Bare || node.IsMicroShiftConfig(opts.Config)
+	hasPods := n.Running.HasRunningPods()
+	showsNoKubelet := n.NoDir && n.Kubelet.Version == "" && !n.HadPods && !hasPods // the caller only tries a configuration
+	if !standsInForService || isDirKnown || showsNoKubelet || (hasPods && ch.hasDirOfRunningPod(n.Dir)) {
+		return
+	}
+	file := path.Join(n.Dir, startup.CPUManagerState) // every kubelet writes this file, whatever its policy
+	if _, err := ch.files.stat(file); IsMissing(err) {
+		n.Gaps = append(n.Gaps, gap.Gap{Part: gap.StateFile, Path: file,
+			Err:  fmt.Errorf("%s does not exist, and no service shows whether the kubelet has another --root-dir", file),
+			Next: "give the kubelet's flags with --kubelet-flags"})
 	}
 }
 

@@ -112,7 +112,7 @@ func TestAssumedConfigurationIsNamedOnce(t *testing.T) {
 	saysNot(t, "verify --kubelet-flags="+n.flags(), note)
 
 	n.Config = nil
-	flags := " --kubelet-flags=" + n.flags()
+	flags := " --kubelet-flags=--v=2" + n.flags()
 	for _, command := range []string{
 		"verify", "verify --steps", "verify -o json", "verify " + namedCPUFile, "explain", "fix --dry-run", "fix --dry-run --allow-loss",
 	} {

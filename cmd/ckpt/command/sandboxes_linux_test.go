@@ -110,3 +110,25 @@ func TestPodOfKataNeedsBothEntriesUnderARunningKubelet(t *testing.T) {
 		})
 	}
 }
+
+func TestEmptyCgroupEndsOnlyAContainerThatCRIOHasStopped(t *testing.T) {
+	nodeWith := func(status string) *podNode {
+		n := newPodNode(t, podNeeds{pinned: true})
+		id, sandbox := runtimeIDs(dbUID)
+		slice := guaranteedSlice(dbUID)
+		n.Others[slice+"/crio-"+id+".scope/cgroup.events"] = "populated 0\n"
+		n.Others[slice+"/crio-"+sandbox+".scope/cgroup.events"] = "populated 1\n"
+		n.Others["run/"+crioRecords+sandbox+"/userdata/config.json"] = `{"annotations":{"io.kubernetes.cri-o.ContainerType":"sandbox"}}`
+		n.Others["var/lib/"+crioRecords+id+"/userdata/config.json"] = n.Others["run/"+crioRecords+id+"/userdata/config.json"]
+		n.Others["var/lib/"+crioRecords+id+"/userdata/state.json"] = `{"status":"` + status + `"}`
+		return n
+	}
+	says(t, "verify"+nodeWith("stopped").flags(), exitGood)
+
+	n := nodeWith("running")
+	saysAlsoOfArchive(t, n.write(false)[1], exitUndecided, "prod/db", "gVisor")
+	n.kubeletRuns = true
+	says(t, "verify"+n.flags(), exitGood)
+	n.kubeletRuns, n.Files[fakenode.CPUFile] = false, []byte{}
+	says(t, "fix --yes"+n.flags(), exitBad, "prod/db", "--allow-loss")
+}

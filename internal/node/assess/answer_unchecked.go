@@ -21,6 +21,7 @@ func qualifiedAnswerFor(s *Scenario) Answer {
 	an := answerer{newChecker(s)}
 	an.qualifyBySettings(&a)
 	an.qualifyByOutage(&a)
+	a.Start = an.amendedStart(a.Start)
 	return a
 }
 

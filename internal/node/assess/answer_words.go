@@ -233,7 +233,7 @@ func (an answerer) wordUnknown(g *gap.Gap) Wording {
 		w.Notes = []string{"on the node, ckpt can also see " + an.whatNodeAdds()}
 	case g.Part == gap.Pods && an.Node.Running != nil && an.Node.Gaps.Has(gap.Pods): // all pods were found, but not all containers
 		w.Next = an.stepForUnseenContainers()
-		w.Notes = []string{"a sandboxed runtime such as Kata is a possible cause, because its containers have no cgroups on the node"}
+		w.Notes = []string{"a sandboxed runtime such as Kata or gVisor is a possible cause, because its containers do not run in cgroups of their own"}
 	}
 	if an.Node.FilesOnlyGap() != nil && an.Node.AllFilesIntact() {
 		w.Notes = append(w.Notes, "the state files that were found are intact")

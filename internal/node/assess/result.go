@@ -63,6 +63,7 @@ func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) 
 // evaluate simulates the start of each selected release on a snapshot, and assembles the answers into a result.
 // find plans the repair of a start that has problems.
 func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.Plan) (*Result, error) {
+	o.Flags.assumesDefaults = snap.DefaultConfigNote != ""
 	atStart := withoutDeletedFiles(withDerivedSettingsGap(snap, o), false /* isReconfigured */) // the node as its kubelet will find it
 	in := atStart.Input
 	in.Releases = releasesToSimulate(snap)
@@ -98,6 +99,9 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 		r.Unchanged, err = startup.Start(unchanged)
 		if err != nil {
 			return nil, err
+		}
+		for i, start := range r.Unchanged {
+			r.Unchanged[i] = r.Answers[i].scenario.amendedStartWithoutSettings(start)
 		}
 	}
 	// Even a brief result needs the report for --strict, which depends on its warnings, and to show mismatches.

@@ -53,12 +53,18 @@ type NodeFlags struct {
 	Kubelet *config.Line
 	// GatesAndOnly are --gates and --only, with a space before each.
 	GatesAndOnly string
+
+	// assumesDefaults is set if ckpt has found no configuration file, and the user has not said that there is none.
+	assumesDefaults bool
 }
 
 // String returns the flags quoted for a shell, with a space before each.
 func (f NodeFlags) String() string {
 	if f.Kubelet == nil {
 		return f.Local + f.GatesAndOnly
+	}
+	if f.assumesDefaults && len(f.Kubelet.Args()) == 0 { // the steps remove the last flag, and an empty value needs this confirmation
+		f.Local += " --config ''"
 	}
 	return f.Local + " --kubelet-flags " + termtext.ShellWord(f.Kubelet.String()) + f.GatesAndOnly
 }

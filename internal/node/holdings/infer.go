@@ -40,7 +40,9 @@ type Assignment struct {
 // Ambiguity says why the assignment of a container is unknown. Without a Container it is about the whole pod.
 type Ambiguity struct {
 	Pod, Container, Why string
-	onlyFile            kubelet.Kind // the kind of file that is affected; "" for both the CPU and the memory file
+	// OutsidePool is set if the container runs outside the shared pool, so that it should have an entry in the CPU file.
+	OutsidePool bool
+	onlyFile    kubelet.Kind // the kind of file that is affected; "" for both the CPU and the memory file
 }
 
 // Concerns reports whether the ambiguity affects the state file with this name. An ambiguity that is not limited to one

@@ -135,23 +135,30 @@ func (inf *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 		}
 		return
 	}
-	// The container was created with exclusive CPUs, but no longer has that many. Its assignment is in doubt.
-	if createdExclusive := inf.isAssignable(ctr.InitialCPUs, ctr.Asked); createdExclusive && !hasRequestedSize {
-		inf.addCPUAmbiguity(*a, otherSize, ctr.CPUs, ctr.Asked)
-		return
-	}
-	if runsInSharedPool := ctr.CPUs.Equals(inf.unassigned) || inf.isKnownSharedSet(ctr.CPUs); runsInSharedPool {
-		return
-	}
+	isSharedPool := inf.isSharedPool(ctr.CPUs)
+	createdExclusive := inf.isAssignable(ctr.InitialCPUs, ctr.Asked)
 	switch {
-	case hasRequestedSize && inf.mayBeUnseenSharedPool(ctr):
-		inf.addCPUAmbiguity(*a, mayBePoolFormat, ctr.CPUs)
-	case hasRequestedSize: // some of its CPUs have been reserved, or have gone offline, since it got them
-		a.CPUs = ctr.CPUs
-	case inf.looksLikeOutdatedSharedPool(ctr): // nothing is recorded
-	default:
+	case !hasRequestedSize && !isSharedPool: // for example, a plugin of the runtime has added a CPU to the assignment
 		inf.addCPUAmbiguity(*a, otherSize, ctr.CPUs, ctr.Asked)
+		inf.Ambiguities[len(inf.Ambiguities)-1].OutsidePool = !a.InFlux
+	case !hasRequestedSize && createdExclusive: // it has been moved to the shared pool, but may still have its assignment
+		inf.addCPUAmbiguity(*a, otherSize, ctr.CPUs, ctr.Asked)
+	case !hasRequestedSize, ctr.CPUs.Equals(inf.unassigned), inf.isKnownSharedSet(ctr.CPUs): // it runs in the shared pool
+	case inf.mayBeUnseenSharedPool(ctr):
+		inf.addCPUAmbiguity(*a, mayBePoolFormat, ctr.CPUs)
+	default: // some of its CPUs have been reserved, or have gone offline, since it got them
+		a.CPUs = ctr.CPUs
 	}
+}
+
+// isSharedPool reports whether cpus are the shared pool. They may include the exclusive CPUs of other containers, because the
+// kubelet takes some seconds to move a container off those.
+func (inf *Inferred) isSharedPool(cpus cpuset.CPUSet) bool {
+	pool := inf.certainlyShared()
+	if pool.IsEmpty() { // no container shows where the pool is
+		pool = inf.unassigned
+	}
+	return inf.isKnownSharedSet(cpus) || cpus.Intersection(inf.unassigned).Equals(pool)
 }
 
 // mayBeUnseenSharedPool reports whether a container's cpuset may be the shared pool, when no other container shows
@@ -160,17 +167,6 @@ func (inf *Inferred) mayBeUnseenSharedPool(ctr running.Container) bool {
 	hasAllReserved := !inf.Reserved.IsEmpty() && inf.Reserved.IsSubsetOf(ctr.CPUs)
 	isProvenExclusive := ctr.NoQuota // a kubelet removes the CPU quota of a container with exclusive CPUs
 	return hasAllReserved && len(inf.sharedSets) == 0 && !isProvenExclusive
-}
-
-// looksLikeOutdatedSharedPool reports whether a container's cpuset seems to be the shared pool as it was earlier. The
-// sign is a reserved CPU in the set, because a kubelet never assigns a reserved CPU exclusively.
-//
-// If the cpuset with which the container was created is known, the caller has checked that it was not exclusive. If it
-// is not known, more evidence is required: no CPU of the set may be assigned to a container.
-func (inf *Inferred) looksLikeOutdatedSharedPool(ctr running.Container) bool {
-	hasReservedCPU := !ctr.CPUs.Intersection(inf.Reserved).IsEmpty()
-	initialSetIsKnown := !ctr.InitialCPUs.IsEmpty()
-	return hasReservedCPU && (initialSetIsKnown || ctr.CPUs.IsSubsetOf(inf.unassigned))
 }
 
 // addCPUAmbiguity records why the CPUs of the container of an assignment are unknown. The formatted text continues the
@@ -259,8 +255,11 @@ func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted
 		return inf.inferEndedWithoutRecord(a, admitted, podCPUs)
 	}
 	wasExclusive := ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(inf.Reserved).IsEmpty()
+	mayHaveAssignment := ctr.Asked > 0 && !ctr.CPUs.IsEmpty() && !inf.CPUs.IsEmpty()
 	if wasExclusive {
 		a.CPUs = ctr.CPUs
+	} else if a.Restarts && mayHaveAssignment && !inf.isSharedPool(ctr.CPUs) {
+		inf.addCPUAmbiguity(a, "is waiting to restart, and ran on CPUs %s, which are neither an assignment nor the shared pool", ctr.CPUs)
 	}
 	if a.Restarts { // otherwise it is normally a completed init container, whose memory has been reused or released
 		a.Memory = Blocks(ctr)

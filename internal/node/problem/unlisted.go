@@ -210,6 +210,13 @@ func (f *finder) podsMissingCPUs(state *kubelet.CPUState) (pods []startup.Holder
 	if needsContainers && f.canInferAssignments() {
 		hasUnlistedCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(state, c) }
 		pods = f.runningPodsWith(hasUnlistedCPUs)
+		for _, doubt := range f.input.InferAssignments().Ambiguities {
+			_, isSuspect := suspects[doubt.Pod]
+			mayQualify := isSuspect || !unlisted.All
+			if doubt.OutsidePool && mayQualify && state.Entries[doubt.Pod][doubt.Container] == "" {
+				pods = addPod(pods, doubt.Pod)
+			}
+		}
 		// A pod remains a suspect only if its containers do not show which CPUs they have.
 		maps.DeleteFunc(suspects, func(uid string, _ int) bool { return !f.hasAmbiguousCPUs(uid) })
 	}

@@ -35,9 +35,13 @@ func Read(src Source) Observation {
 		}
 	}
 	for _, t := range tasks {
-		if !r.inCgroup[t.id] {
+		switch p := r.inEmptyCgroup[t.id]; {
+		case !r.inCgroup[t.id]:
 			r.checkTaskWithoutCgroup(t, podsWithDir)
-		} else if p := r.inEmptyCgroup[t.id]; p != nil && !p.Stopped {
+		case p == nil || p.Stopped: // the task has processes in its cgroup, or its pod has none at all
+		case t.store == crioRunStore: // an empty cgroup shows no more than a missing one, so CRI-O's status decides
+			r.checkTaskWithoutCgroup(t, podsWithDir)
+		default:
 			r.addIfSandboxed(p, t)
 		}
 	}
@@ -134,12 +138,9 @@ func (r *reader) readText(file string) (string, error) {
 	return strings.TrimSpace(string(blob)), err
 }
 
-// addIfSandboxed adds a task whose own cgroup is empty to its live pod p, if the task runs in the pod's sandbox. gVisor
-// creates such cgroups. With runc, an empty cgroup means that the container has ended.
+// addIfSandboxed adds a task of containerd whose own cgroup is empty to its live pod p, if the task runs in the pod's sandbox.
+// gVisor creates such cgroups. With runc, an empty cgroup means that the container has ended.
 func (r *reader) addIfSandboxed(p *pod, t task) {
-	if t.store == crioRunStore { // CRI-O also lists ended containers
-		return
-	}
 	if r.endsWithItsCgroup(t) {
 		return
 	}
@@ -190,7 +191,11 @@ func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 	}
 	p := r.getOrAddPod(rec.pod, rec.guaranteed)
 	p.Stopped = false
-	p.markUnknown("the runtime has container %s, but its cgroup was not found", rec.Name)
+	if r.inCgroup[t.id] {
+		p.markUnknown("the runtime has container %s, but its cgroup has no process", rec.Name)
+	} else {
+		p.markUnknown("the runtime has container %s, but its cgroup was not found", rec.Name)
+	}
 	r.Transient = true
 }
 
