@@ -80,7 +80,10 @@ func (s *State[T]) bestVersion(f statefile.File) (doc chain.Document, ok bool) {
 		version := f.Version(link.Name)
 		doc = chain.Document{Version: link.Name, JSON: version.JSON}
 		isRenamed := slices.ContainsFunc(found, func(other []byte) bool { return bytes.Equal(other, doc.JSON) })
-		if link.Checksummed && version.Intact && !isRenamed || link.Sealed && f.AlmostHasChecksum(doc) && link.Verify(doc.JSON) == nil {
+		if link.Checksummed && version.Intact && !isRenamed {
+			return doc, true
+		}
+		if link.Sealed && f.AlmostHasChecksum(doc) && link.Verify(doc.JSON) == nil {
 			return doc, true
 		}
 	}

@@ -33,7 +33,8 @@ func (s *State[T]) decode(text []byte) (reading[T], error) {
 		// The file has a State 1 envelope, and other members next to it. If those members are valid on their own, the file is not
 		// damaged: the old program was the last to write it.
 		r, err := s.decodeFile(statefile.Parse(f.Legacy, checksummed...), f.Legacy)
-		if err == nil && !s.legacyIsUnchanged(f, r.value) || errors.Is(err, errImportFailed) {
+		isRewritten := err == nil && !s.legacyIsUnchanged(f, r.value)
+		if isRewritten || errors.Is(err, errImportFailed) {
 			r.payload = nil
 			r.events = append(r.events, Event{Kind: Dropped, Lost: []string{statefile.EnvelopeMember}})
 			return r, err
