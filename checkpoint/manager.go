@@ -7,9 +7,13 @@ import (
 	"sync"
 
 	"github.com/kubeckpt/ckpt/filestore"
+	"github.com/kubeckpt/ckpt/internal/readback"
 )
 
 // A Checkpoint is a value that can encode itself, decode itself and verify its own checksum.
+//
+// CreateCheckpoint also calls these methods on copies of the value, from another goroutine. They should change nothing but their
+// receiver.
 type Checkpoint interface {
 	// MarshalCheckpoint returns the bytes to store, including the checksum.
 	MarshalCheckpoint() ([]byte, error)
@@ -23,6 +27,10 @@ type Checkpoint interface {
 // rules for keys.
 type CheckpointManager interface {
 	// CreateCheckpoint writes checkpoint, and replaces any checkpoint with the same key.
+	//
+	// It first decodes the bytes into a copy of checkpoint. If they would be read as corrupt, it returns an error and writes nothing.
+	// That error does not match ErrCorruptCheckpoint. If CreateCheckpoint cannot tell how the program would read the bytes, it writes
+	// them. Package checksum lists the values that cause the error, and the limits of the check.
 	CreateCheckpoint(checkpointKey string, checkpoint Checkpoint) error
 	// GetCheckpoint decodes the stored data into checkpoint and verifies it. It returns ErrCheckpointNotFound if the key does not
 	// exist. Errors from the checkpoint's own methods are returned unwrapped; checkpoint may then be partly or fully decoded.
@@ -77,16 +85,23 @@ func NewManager(store Store) CheckpointManager {
 }
 
 type manager struct {
-	mu    sync.Mutex // one method at a time, checkpoint's methods included
-	store Store
+	mu       sync.Mutex // one method at a time, checkpoint's methods included
+	store    Store
+	readBack readback.Checker
 }
 
 func (m *manager) CreateCheckpoint(key string, checkpoint Checkpoint) error {
+	if checkpoint == nil {
+		return fmt.Errorf("checkpoint %q was not written: it is nil", key)
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	blob, err := checkpoint.MarshalCheckpoint()
 	if err != nil {
 		return err
+	}
+	if err := m.readBack.Check(checkpoint, blob); err != nil {
+		return fmt.Errorf("checkpoint %q was not written: %w", key, err)
 	}
 	return m.store.Write(key, blob)
 }

@@ -23,13 +23,28 @@
 //
 // # Values that change when they are stored
 //
-// The text includes unexported fields. If encoding and decoding changes such a field, an intact file no longer matches its checksum.
-// The kubelet's checksum has the same flaw, and no function of this package warns of it. Take care with these values:
+// If encoding and decoding changes a value, an intact file no longer matches its checksum. The text includes unexported fields, so
+// even a change of notation counts. Take care with these values:
 //
 //   - A time.Time has a time zone, and may have a reading of the monotonic clock. Call its UTC method before you store it, or
 //     store a string. A metav1.Time is decoded in the local time zone, so store a string instead.
 //   - A resource.Quantity can be decoded in another notation: 0.5 comes back as 500m. Store a string.
+//   - JSON replaces the bytes of a string that are not UTF-8. Store a []byte.
+//   - Raw JSON loses its spaces, and characters such as & are escaped. Store a string.
+//   - An empty map or slice with the tag omitempty comes back as nil, unless the reader has made it before decoding.
+//   - A value in an interface can come back with another type. For example, an int becomes a float64.
+//   - A field that JSON leaves out does not come back.
 //   - Some repeated addresses are printed as "<shown>", so a value must not have shared pointers.
+//
+// The manager of package checkpoint refuses to write a checkpoint that such a value would make corrupt. It never sees the
+// program's reader, so it writes the checkpoint if it cannot tell. That happens mainly in these cases:
+//
+//   - The reader's constructor could supply what is missing, such as an empty map or an unexported field.
+//   - UnmarshalCheckpoint fails for another reason than the checksum, or the bytes may be meant for another type.
+//   - The checkpoint refers to something that the rest of the program may use. Examples are a function, a channel, a pointer to a
+//     mutex, and an unexported pointer or map beside exported fields.
+//   - The checkpoint's methods block, for example on a global lock that the caller holds. Each write then waits a second or more.
+//     After three such writes in a row, the manager stops checking that type.
 //
 // All functions are safe for concurrent use.
 package checksum

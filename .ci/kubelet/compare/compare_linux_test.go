@@ -3,6 +3,7 @@
 package compare
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -70,6 +71,9 @@ func compare(t *testing.T, disk *disk, seed uint64, seen map[string]int) {
 			}
 			continue
 		}
+		if random.IntN(10) == 0 {
+			value = unreadableValue
+		}
 		c := call{method: pick(random, methods), key: key, value: value, before: snapshot(t, kubelet.dir)}
 		if random.IntN(2) == 0 {
 			c.fault = pick(random, disk.faults())
@@ -101,6 +105,9 @@ func must(t *testing.T, err error) {
 }
 
 const backupKey, invalidKey = "a.old-0123abcd", "not a key"
+
+// unreadableValue is not UTF-8, so JSON changes it, and its checksum then does not match.
+const unreadableValue = "\xff"
 
 var keys = []string{"a", "a", "a", "b.json", "b.json", strings.Repeat("c", 250), backupKey, invalidKey}
 
@@ -148,11 +155,11 @@ func openKubelets(dir string) (*manager, error) {
 	}
 	return &manager{
 		create: func(key string, d *document) error {
-			d.Sum = uint64(kubeletsum.New(d.Value))
+			d.ofKubelet = true
 			return m.CreateCheckpoint(key, d)
 		},
 		get: func(key string, d *document) error {
-			d.verify = func() error { return kubeletsum.Checksum(d.Sum).Verify(d.Value) }
+			d.ofKubelet = true
 			return m.GetCheckpoint(key, d)
 		},
 		remove: m.RemoveCheckpoint, list: m.ListCheckpoints,
@@ -166,33 +173,34 @@ func openOurs(dir string) (*manager, error) {
 		return nil, err
 	}
 	return &manager{
-		create: func(key string, d *document) error {
-			d.Sum = uint64(checksum.New(d.Value))
-			return m.CreateCheckpoint(key, d)
-		},
-		get: func(key string, d *document) error {
-			d.verify = func() error { return checksum.Checksum(d.Sum).Verify(d.Value) }
-			return m.GetCheckpoint(key, d)
-		},
+		create: func(key string, d *document) error { return m.CreateCheckpoint(key, d) },
+		get:    func(key string, d *document) error { return m.GetCheckpoint(key, d) },
 		remove: m.RemoveCheckpoint, list: m.ListCheckpoints,
 		notFound: checkpoint.ErrCheckpointNotFound, corrupt: checkpoint.CorruptCheckpointError{},
 	}, nil
 }
 
 type document struct {
-	Value  string
-	Sum    uint64
-	verify func() error
+	Value     string
+	Sum       uint64
+	ofKubelet bool // the document uses the kubelet's checksum package
 }
 
 func (d *document) MarshalCheckpoint() ([]byte, error) {
-	return fmt.Append(nil, d.Value, " ", d.Sum), nil
+	d.Sum = uint64(checksum.New(d.Value))
+	if d.ofKubelet {
+		d.Sum = uint64(kubeletsum.New(d.Value))
+	}
+	return json.Marshal(d)
 }
-func (d *document) VerifyChecksum() error { return d.verify() }
 
-func (d *document) UnmarshalCheckpoint(blob []byte) error {
-	_, err := fmt.Sscan(string(blob), &d.Value, &d.Sum)
-	return err
+func (d *document) UnmarshalCheckpoint(blob []byte) error { return json.Unmarshal(blob, d) }
+
+func (d *document) VerifyChecksum() error {
+	if d.ofKubelet {
+		return kubeletsum.Checksum(d.Sum).Verify(d.Value)
+	}
+	return checksum.Checksum(d.Sum).Verify(d.Value)
 }
 
 // A side is a manager with its directory.

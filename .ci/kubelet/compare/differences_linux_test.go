@@ -14,6 +14,9 @@ type difference struct {
 }
 
 var differences = []difference{
+	{"A checkpoint would be read as corrupt", func(c call, _, ours outcome) bool {
+		return c.method == create && c.value == unreadableValue && refused(c, ours, "was not written: its checksum would not match")
+	}},
 	{"An invalid key", func(c call, kubelet, ours outcome) bool {
 		return c.key == invalidKey && kubelet.result.err != "" && refused(c, ours, kubelet.result.err+": ")
 	}},

@@ -134,12 +134,12 @@ type disturbance struct {
 }
 
 // intact has the checksum that the kubelet gives its value.
-var intact = fmt.Sprint("outside ", kubeletsum.New("outside"))
+var intact = fmt.Sprintf(`{"Value":"outside","Sum":%d}`, kubeletsum.New("outside"))
 
 var disturbances = []disturbance{
 	{name: "nothing", put: func(string) error { return nil }},
 	{name: "intact file", put: file(intact, 0o600)},
-	{name: "corrupt file", put: file("outside 1", 0o600)},
+	{name: "corrupt file", put: file(`{"Value":"outside","Sum":1}`, 0o600)},
 	{name: "empty file", put: file("", 0o600)},
 	{name: "file that all may read", put: file(intact, 0o644)},
 	{name: "unreadable file", put: file(intact, 0)},
