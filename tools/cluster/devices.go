@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -36,6 +37,41 @@ func (v view) devicesInUse() map[string][]string {
 		}
 	}
 	return devices
+}
+
+// askAfterPluginRestart follows the advice to restart the device plugin and check again, and then chooses the new advice.
+func (op *operator) askAfterPluginRestart(q question) error {
+	r := op.record
+	if r.RestartedPlugin {
+		r.FailedStep = "the plugin was restarted, but the advice is the same again"
+		return nil
+	}
+	r.RestartedPlugin = true
+	path := op.path(op.node, deviceFile)
+	damaged, _ := os.ReadFile(path) // it may be missing
+	if err := within(settleLimit, "the device plugin", op.plugin.register); err != nil {
+		return err
+	}
+	err := within(settleLimit, "a new device file", func() error {
+		now, err := os.ReadFile(path)
+		if err == nil && bytes.Equal(now, damaged) {
+			return errors.New("the file is as before")
+		}
+		return err
+	})
+	if err != nil {
+		r.FailedStep = "the plugin was restarted: " + err.Error()
+		return nil
+	}
+	for _, step := range r.Steps {
+		if !step.isCheck() {
+			continue
+		}
+		if err := op.check(step); err != nil {
+			return op.noteFailure(step, err)
+		}
+	}
+	return op.ask(q)
 }
 
 // tryFreeDevices starts a new pod for each device that no container uses. It adds to o what became of the new pods,

@@ -39,7 +39,7 @@ func (a action) needsPerson() bool {
 	switch a.Kind {
 	case "set-config", "remove-config":
 		return a.Flag != "" || a.File == ""
-	case "stop-pods", "run-fix", "start-service", "restart-service", "restart-pods", "resume-pods":
+	case "stop-pods", "run-fix", "start-service", "restart-service", "restart-plugin", "restart-pods", "resume-pods":
 		return false
 	case "online-cpus": // they are made up
 		return true
@@ -48,6 +48,8 @@ func (a action) needsPerson() bool {
 }
 
 func (a action) isCordon() bool { return strings.HasPrefix(a.Run, "kubectl cordon ") }
+
+func (a action) restartsPlugin() bool { return a.Kind == "restart-plugin" }
 
 // removesPods reports whether the instruction takes pods off the node before the kubelet restarts.
 func (a action) removesPods() bool { return a.Kind == "drain" || a.Kind == "stop-pods" }

@@ -56,6 +56,8 @@
 // before the restart. It only leaves out a step that accepts a loss. A start "if the answer is
 // good" needs exit code 0, and a start "unless the answer is bad" needs any code but 1. The
 // node does not wait: after each step, a failing kubelet starts again, unless its unit is stopped.
+// If the advice is to restart the device plugin, the judge does so and asks again. The recording
+// then has the node after that restart.
 //
 //	right            the answer was certain and came true, or the advice or fix hurt no pod
 //	harmful fix      after those, the kubelet did not start, or a pod that they had not named lost something;

@@ -118,6 +118,9 @@ func (op *operator) ask(q question) error {
 	}
 	op.said.advised = op.said.chooseAdvice(r.files[podsFile])
 	r.Steps = op.said.advised.steps()
+	if slices.ContainsFunc(r.Steps, action.restartsPlugin) {
+		return op.askAfterPluginRestart(q)
+	}
 	line := verifyWithPods.FindString(op.said.alone.text)
 	comesAfterChanges := slices.ContainsFunc(op.said.alone.steps(), action.isCheck)
 	if line != "" && !comesAfterChanges {

@@ -31,6 +31,8 @@ type recording struct {
 	Drift bool `json:"drift,omitempty"`
 	// WithoutPolicy are the CPU and memory files in which the kubelet had recorded a policy that assigns nothing.
 	WithoutPolicy []string `json:"withoutPolicy,omitempty"`
+	// RestartedPlugin says that the first advice was to restart the device plugin. The rest of the recording begins after that.
+	RestartedPlugin bool `json:"restartedPlugin,omitempty"`
 	// Steps is the advice that was taken, and FailedStep says which of it did not work.
 	Steps      []action `json:"steps,omitempty"`
 	FailedStep string   `json:"failedStep,omitempty"`

@@ -41,6 +41,9 @@ func (t *tally) add(w io.Writer, r *recording, said answers) {
 	if j.alone.why != "" {
 		fmt.Fprintf(w, "    %s\n", j.alone.why)
 	}
+	if r.RestartedPlugin {
+		fmt.Fprintln(w, "    first advice: restart the device plugin")
+	}
 	if r.Steps != nil {
 		fmt.Fprintf(w, "    advice: %s\n", describe(r.Steps))
 	}
