@@ -191,7 +191,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.readAcceptedLosses()
 	r.readResealed()
 	r.snap.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, func() (found startup.PluginSockets) {
-		found, r.snap.SilentSockets = pluginFinder{r.snap, r.files}.findSockets(ctx)
+		found, r.snap.PluginSocket, r.snap.SilentSockets = pluginFinder{r.snap, r.files}.findSockets(ctx)
 		return found
 	})
 	r.snap.Since = recordOrReplay(r, &r.facts.Since, r.changesSinceStart)

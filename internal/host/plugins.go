@@ -19,29 +19,29 @@ type pluginFinder struct {
 // findSockets reports whether the node has a device plugin. Most plugins have their socket in /var/lib/kubelet/device-plugins,
 // whatever the kubelet's --root-dir is. Others, such as those for SR-IOV and RDMA, use the registry for plugins of all kinds.
 //
-// silent are the sockets that leave the result in doubt, because they do not answer.
-func (f pluginFinder) findSockets(ctx context.Context) (found startup.PluginSockets, silent []string) {
+// socket belongs to one device plugin. silent are the sockets that leave the result in doubt, because they do not answer.
+func (f pluginFinder) findSockets(ctx context.Context) (found startup.PluginSockets, socket string, silent []string) {
 	sockets, dead := f.listSockets(path.Dir(kubeletSocket))
 	isPlugin := func(socket string) bool { return socket != kubeletSocket }
-	if slices.ContainsFunc(sockets, isPlugin) {
-		return startup.SocketsFound, nil
+	if i := slices.IndexFunc(sockets, isPlugin); i >= 0 {
+		return startup.SocketsFound, sockets[i], nil
 	}
-	hasPlugin, silentInRegistry := f.askRegistry(ctx)
+	inRegistry, silentInRegistry := f.askRegistry(ctx)
 	silent = append(dead, silentInRegistry...)
 	switch {
-	case hasPlugin:
-		return startup.SocketsFound, nil
+	case inRegistry != "":
+		return startup.SocketsFound, inRegistry, nil
 	case silent != nil && f.snap.Kubelet.Running:
-		return startup.SocketsSilent, silent
+		return startup.SocketsSilent, "", silent
 	case silent == nil && slices.Contains(sockets, kubeletSocket):
-		return startup.SocketsNone, nil
+		return startup.SocketsNone, "", nil
 	}
 	// Copies of a node often leave sockets out. If the kubelet's own socket were visible, those of the plugins would be too.
-	return startup.SocketsUnknown, silent
+	return startup.SocketsUnknown, "", silent
 }
 
-// askRegistry asks the plugins in the kubelet's registry whether they are device plugins. silent are the sockets that do not say.
-func (f pluginFinder) askRegistry(ctx context.Context) (hasPlugin bool, silent []string) {
+// askRegistry returns the socket of a device plugin in the kubelet's registry, or "". silent are the sockets that do not say.
+func (f pluginFinder) askRegistry(ctx context.Context) (devicePlugin string, silent []string) {
 	ctx, cancel := context.WithTimeout(ctx, registrationTimeout)
 	defer cancel()
 	drivers := f.files.listDir(path.Join(f.snap.Dir, "plugins"))
@@ -52,14 +52,14 @@ func (f pluginFinder) askRegistry(ctx context.Context) (hasPlugin bool, silent [
 		}
 		plugin, err := f.files.askPlugin(ctx, socket)
 		if plugin.kind == "DevicePlugin" {
-			return true, nil
+			return socket, nil
 		}
 		isNamedLikeDriver := strings.HasSuffix(socket, "-reg.sock")
 		if err != nil && !isNamedLikeDriver {
 			silent = append(silent, socket)
 		}
 	}
-	return false, silent
+	return "", silent
 }
 
 // listSockets returns the paths of the sockets in a directory. While the kubelet runs, a socket that refuses connections

@@ -53,7 +53,9 @@ type Snapshot struct {
 	StrayPods bool
 	// PodsInFlux is set if a container that was being created or removed may have left a gap in the evidence on pods.
 	PodsInFlux bool
-	// SilentSockets are the sockets of possible device plugins that do not answer. ckpt collect does not record them.
+	// PluginSocket is the socket of one device plugin, or "". SilentSockets are the sockets of possible device plugins that do not
+	// answer. ckpt collect records neither.
+	PluginSocket  string
 	SilentSockets []string
 	// Live is set if the node has /proc/self, which a running system has and most copies lack. SOS is set for an sos report.
 	// Both can be set.

@@ -79,6 +79,7 @@ const (
 	ActionDeleteFile    ActionKind = "delete-file"    // delete a state file
 	ActionStartService  ActionKind = "start-service"  // start the kubelet
 	ActionRestartPods   ActionKind = "restart-pods"   // restart the affected pods
+	ActionRestartPlugin ActionKind = "restart-plugin" // restart any one device plugin
 	ActionManual        ActionKind = "manual"         // follow Text
 )
 

@@ -70,13 +70,13 @@ func TestReturningPodsHoldUpNoRepair(t *testing.T) {
 	}
 }
 
-func TestDeviceFileThatMayLackAPodIsNotSalvagedAfterABoot(t *testing.T) {
+func TestDamagedDeviceFileIsLeftAloneAfterABoot(t *testing.T) {
 	bootedNode := func() *podNode { return newBootedPodNode(t, podNeeds{extended: oneGPU}) }
 	intact := string(bootedNode().Files[fakenode.DeviceFile])
 	before := func(member string) string { return intact[:strings.Index(intact, member)] }
 	for _, damaged := range effort.Few(2, []string{
 		`{"Data":{"PodDeviceEntries":null,"RegisteredDevices":{"` + gpuResource + `":["gp`,
-		before(`],"RegisteredDevices"`),
+		before(`"Checksum"`),
 		before(`"AllocResp"`),
 		before(`"PodUID"`),
 		`{"Data":{"PodDeviceEntries":[],"RegisteredDevices":{"` + gpuResource + `":["gpu-0"]}},"Checksum":12345}`,
@@ -89,17 +89,6 @@ func TestDeviceFileThatMayLackAPodIsNotSalvagedAfterABoot(t *testing.T) {
 			t.Errorf("fix has replaced %s with %s", damaged, got)
 		}
 		wantVerify(t, root, exitBad, "may start prod/db without its devices")
-	}
-}
-
-func TestWholeListOfDeviceEntriesIsSalvagedAfterABoot(t *testing.T) {
-	n := newBootedPodNode(t, podNeeds{extended: oneGPU})
-	n.CutAfterDeviceEntries()
-	root := n.write(false)[1]
-	says(t, "fix --yes --allow-loss --root "+root, exitGood, "Done: wrote kubelet_internal_checkpoint")
-	state, _, err := kubelet.ReadDevices([]byte(contentOf(t, root+deviceFileOfNode)))
-	if err != nil || len(state.PodDeviceEntries) != 1 {
-		t.Errorf("the salvaged file has %+v (%v), want the entry of prod/db", state, err)
 	}
 }
 

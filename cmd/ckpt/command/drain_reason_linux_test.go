@@ -27,6 +27,7 @@ func TestDrainInPlaceOfARepairHasItsReason(t *testing.T) {
 			n := newPodNode(t, c.db)
 			n.kubeletRuns = true
 			maps.DeleteFunc(n.Others, func(name, _ string) bool { return strings.HasPrefix(name, "run/") }) // the runtime's records
+			delete(n.Others, gpuSocket)                                                                     // the restart of a plugin would replace the drain
 			if c.release != "" {
 				n.Others["usr/bin/kubelet"] = "\x00v" + c.release + ".2\x00"
 			}

@@ -255,12 +255,9 @@ func TestFixOnTheNodeKeepsThePodList(t *testing.T) {
 
 // This real node has a device plugin and an empty device file, but none of its pods requests a device.
 func TestUnusedDeviceFileNeedsNoDrain(t *testing.T) {
-	const want = "kubelet 1.37 will start, but cannot read its device file.\n" +
-		"  cause  kubelet_internal_checkpoint is empty\n" +
-		"  fix    on the node: sudo ckpt fix\n"
-	if _, out, _ := runCkpt("verify", "../../../testdata/trials/8-018-2/node.tar.gz"); out != want {
-		t.Errorf("verify says\n%swant\n%s", out, want)
-	}
+	const node = "../../../testdata/trials/8-018-2/node.tar.gz"
+	saysInOrder(t, "verify "+node, "cannot read its device file", "fix    restart one device plugin", "instead, run on the node: sudo ckpt fix\n")
+	says(t, "verify "+withSilentPlugin(t, node), exitBad, "fix    ", "sudo ckpt fix")
 }
 
 func TestEmptyDeviceFileNamesThePodsToRecreate(t *testing.T) {

@@ -214,10 +214,17 @@ func TestAdviceNamesDoubtsAfterBoot(t *testing.T) {
 	}
 }
 
+// withSilentPlugin unpacks a recorded node, and makes its device plugin stop answering.
+func withSilentPlugin(t *testing.T, archive string) (dir string) {
+	dir = unpackNode(t, archive)
+	rewriteFile(t, dir+"/ckpt-collect.json", strings.NewReplacer(`"found"`, `"silent"`).Replace)
+	return dir
+}
+
 func TestDrainDoesNotSaveDevicesOfDaemonSet(t *testing.T) {
 	t.Parallel()
 	const trial = "testdata/daemonset-gpu/" // a node of tools/cluster whose device checkpoint is empty
-	_, out, _ := run(0, nil, "verify", trial+"node.tar.gz", "--pods", trial+"pods.json")
+	_, out, _ := run(0, nil, "verify", withSilentPlugin(t, trial+"node.tar.gz"), "--pods", trial+"pods.json")
 	if !strings.Contains(out, "keep the DaemonSet of node-2/sidecar-0-b29wt off this node") {
 		t.Errorf("the advice leaves a pod with a device on the node:\n%s", out)
 	}
@@ -269,7 +276,7 @@ func TestNoNetwork(t *testing.T) {
 func TestLostDeviceCheckpointConcernsWaitingPod(t *testing.T) {
 	t.Parallel()
 	const trial = "testdata/waiting-gpu/" // a node of tools/cluster without a network, whose device checkpoint is empty
-	_, out, _ := run(0, nil, "verify", trial+"node.tar.gz", "--pods", trial+"pods.json")
+	_, out, _ := run(0, nil, "verify", withSilentPlugin(t, trial+"node.tar.gz"), "--pods", trial+"pods.json")
 	if !strings.Contains(out, "kubectl drain node-4 ") || !strings.Contains(out, "node-4/no-network-1c") {
 		t.Errorf("the advice leaves a pod on the node that would start without its device:\n%s", out)
 	}

@@ -228,6 +228,8 @@ func (o *operator) take(a assess.Action, said advice) {
 		for _, pod := range a.Pods {
 			o.announced[pod.UID] = true
 		}
+	case assess.RestartPlugin: // in the worst case, the kubelet has forgotten all entries
+		o.Encode(fakenode.DeviceFile, &kubelet.DeviceState{RegisteredDevices: map[string][]string{"example.com/gpu": {"gpu-0"}}})
 	case assess.SetConfig, assess.RemoveConfig, assess.CorrectConfig:
 		o.edit(a)
 		if l := o.launcher; l != nil && l.isTalos {

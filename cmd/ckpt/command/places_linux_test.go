@@ -93,7 +93,7 @@ func TestPlaces(t *testing.T) {
 }
 
 func TestUnpackedArchiveRemembersLoss(t *testing.T) {
-	damaged := fakenode.Situation{Make: (*fakenode.Node).CutAfterDeviceEntries}
+	damaged := fakenode.Situation{Make: func(n *fakenode.Node) { n.Files[fakenode.MemoryFile] = nil }}
 	dir := t.TempDir()
 	if out, err := exec.Command("tar", "xzf", collected(t, damaged.Tree(t, runCkpt)), "-C", dir, "--strip-components=1").CombinedOutput(); err != nil {
 		t.Fatalf("tar: %v: %s", err, out)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
@@ -220,10 +221,19 @@ func TestSwitchToStaticMemoryOnlyNamesPods(t *testing.T) {
 	}}, "the memory of prod/cache-0, prod/dpdk-7x and prod/upf-0 is not pinned", "kubectl d")
 }
 
+func TestStepsEndIfTheKubeletHadLostItsDeviceEntries(t *testing.T) {
+	o := trialOperator(t, "../../../testdata/trials/1228-025-1", true)
+	o.kubeletRuns = true
+	o.followAdvice()
+	if log := o.log.String(); strings.Count(log, "restart one device plugin") != 1 || !strings.Contains(log, "kubectl cordon") {
+		t.Errorf("want one restart of the plugin, and then a cordon:\n%s", log)
+	}
+}
+
 // A drain does not make the kubelet write its device file, so a check alone would never let the restart go ahead.
 func TestDamagedFileIsRepairedAfterTheDrain(t *testing.T) {
 	o := trialOperator(t, "../../../testdata/trials/1228-025-1", true)
-	o.kubeletRuns = true
+	o.kubeletRuns, o.collected.Facts.PluginSockets = true, startup.SocketsSilent
 	said, _ := o.verify()
 	if steps := strings.Join(said.Fix, "\n"); !strings.Contains(steps, "kubectl drain") || !strings.Contains(steps, "sudo ckpt fix --pods -\nif the answer is good") {
 		t.Errorf("the steps are\n%s\nwant a drain, and ckpt fix before the restart", steps)

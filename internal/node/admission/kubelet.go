@@ -259,13 +259,7 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 	assigned := k.readDeviceEntries(st, pods)
 	k.devices = maps.Clone(assigned) // a resource may have assigned devices, but no registered ones
 	k.healthy, k.freeAtStart.devices = devicesByResource{}, devicesByResource{}
-	// A salvaged file lists no registered devices. If a running kubelet has reported some, assume that the plugins offer them again.
-	offered := map[string][]string{}
-	for name := range assigned {
-		offered[string(name)] = sorted.Keys(k.reported[string(name)])
-	}
-	maps.Copy(offered, st.RegisteredDevices)
-	for resource, ids := range offered {
+	for resource, ids := range st.RegisteredDevices {
 		name := kubelet.ResourceName(resource)
 		// The file has the NUMA nodes of assigned devices only. On a machine with one node, the free devices are there too.
 		var inferred mask

@@ -33,6 +33,7 @@ const (
 	StartService  Kind = "start-service"
 	RestartPods   Kind = "restart-pods"
 
+	RestartPlugin  Kind = "restart-plugin"  // any one device plugin
 	RestartService Kind = "restart-service" // with the release that is asked about
 	ResumePods     Kind = "resume-pods"     // undoes StopPods
 	Uncordon       Kind = "uncordon"        // undoes a drain

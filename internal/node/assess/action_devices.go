@@ -1,11 +1,13 @@
 package assess
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // checkAfterPluginsRegister returns the step that checks the node again, once the started kubelet knows its devices.
@@ -14,6 +16,37 @@ func (cmd commands) checkAfterPluginsRegister() Action {
 	a := check.stepToAsk("once the device plugins have registered and the pods are running, check again and follow the new advice: ")
 	a.when = restarting
 	return a.withPodList()
+}
+
+// rewriteDeviceFile returns the steps that make a running kubelet write its device file, and that check the node again. The
+// kubelet has all entries in memory, and writes them whenever a plugin sends its list of devices.
+func (cmd commands) rewriteDeviceFile() []Action {
+	restart := Action{Kind: RestartPlugin, File: startup.DeviceCheckpoint,
+		Text: "restart one device plugin" + cmd.exampleOfPlugin() + ", and do not restart the kubelet before that. " +
+			"If a DaemonSet runs the plugin, delete the plugin's pod on this node",
+		note: "the running kubelet writes " + startup.DeviceCheckpoint + " from its memory when a plugin registers"}
+	in := cmd.startInput()
+	_, withUnknownRequests := in.PodsRequestingDevices()
+	verify := cmd.verifyAt(atFiles)
+	verify.freshPodList = len(withUnknownRequests) > 0 || hasPodList(cmd.Node) // a given list lacks the plugin's new pod
+	check := verify.stepToAsk("once the plugin has registered, check again and follow the new advice: ")
+	check.note = "if the file does not come back, drain the node and check again. Uncordon the node once the answer is good"
+	return []Action{restart, check}
+}
+
+// exampleOfPlugin returns a phrase that names a device plugin by its resource or its socket, or "" if neither is known. An
+// extended resource need not be a device, so it counts only if the damaged device file names it too.
+func (cmd commands) exampleOfPlugin() string {
+	in := cmd.startInput()
+	for _, name := range in.RequestedExtendedResources() {
+		if bytes.Contains(in.Files[startup.DeviceCheckpoint], []byte(`"`+name+`"`)) {
+			return ", such as the one for " + string(name)
+		}
+	}
+	if socket := cmd.Node.PluginSocket; socket != "" {
+		return ", such as the one that listens at " + termtext.ShellPath(socket)
+	}
+	return ""
 }
 
 // endUnderCordon returns the steps that end all the pods on a cordoned node. A cordon holds back neither static pods nor

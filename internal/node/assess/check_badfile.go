@@ -65,7 +65,7 @@ func (ch badFileCheck) describeFault(p problem.Problem) Problem {
 		return Problem{headline: p.File + " is a directory"}
 	case p.Cause != problem.FileForeign:
 		return ch.describeDamage(p)
-	case p.Code == finding.FileRefused.Code:
+	case p.Code == finding.FileRefused.Code, p.Code == finding.DevicesIgnored.Code && p.Ignored == "":
 		return Problem{headline: whyRefused(ch.Node, p.File)}
 	}
 	cause := "the file is intact, but it is from another release, and this kubelet forgets the part that it cannot read"
@@ -122,8 +122,20 @@ func (ch badFileCheck) candidates(p problem.Problem) []candidate {
 		return []candidate{changing(ch.moveDirectoryAction(p.File), ch.command.startAction())}
 	case ch.lacksPodLevelGate(p):
 		return append([]candidate{changing(ch.edit.enableGates(kubelet.GatePodLevelResourceManagers)...)}, ch.standardCandidates(p)...)
+	case p.File == startup.DeviceCheckpoint && ch.specsMayShowNoDevices() && !ch.fixesWithoutLoss(p):
+		// That command advises other steps if the list has a pod that requests a device.
+		return []candidate{{actions: []Action{ch.fixAction(p).withPodList()}, untested: true}}
 	}
 	return ch.standardCandidates(p)
+}
+
+// specsMayShowNoDevices reports whether ckpt fix lacks only a list of pods to replace the device file. With a device plugin, the
+// kubelet writes a new file by itself.
+func (ch badFileCheck) specsMayShowNoDevices() bool {
+	in := ch.startInput()
+	requesting, unknown := in.PodsRequestingDevices()
+	showsDevices := in.PluginSockets == startup.SocketsFound || len(requesting) > 0 || in.DeviceFileNamesAPod()
+	return !showsDevices && len(unknown) > 0 && ch.evidence().mayGetSpecs() && !ch.mayLackAPIServer()
 }
 
 // moveDirectoryAction returns the action that moves away a directory which stands in the place of the state file with

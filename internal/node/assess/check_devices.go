@@ -104,6 +104,25 @@ func (e evidence) returningPodsGap() *gap.Gap {
 	return &gap.Gap{Part: gap.Pods, Err: why, Next: e.command.checkAfterPluginsRegister().Text}
 }
 
+// canRewriteDeviceFile reports whether the device file is lost, and the restart of a device plugin would bring it back. A missing
+// file counts only if pods may have devices.
+func (ch checker) canRewriteDeviceFile() bool {
+	const file = startup.DeviceCheckpoint
+	in := ch.startInput()
+	_, isDeletedByNode := in.Discarded[file]
+	switch {
+	case !ch.Node.Kubelet.Running, in.PluginSockets != startup.SocketsFound, in.Only != "":
+		return false
+	case isDeletedByNode, in.Directories[file]:
+		return false
+	case in.IsMissing(file):
+		requesting, unknown := in.PodsRequestingDevices()
+		return len(requesting)+len(unknown) > 0
+	}
+	// A kubelet whose format ckpt does not know would write the same file again.
+	return in.IsBroken(file) && badFileCheck{baseCheck{ch}}.unverifiableField(file) == ""
+}
+
 // deviceFileGap returns a gap if the device manager's file is missing or blank, and it is unknown whether running pods have
 // devices; otherwise nil. The pods' requests alone do not tell, since an extended resource need not be a device.
 func (e evidence) deviceFileGap() *gap.Gap {
@@ -133,6 +152,8 @@ func (e evidence) deviceFileGap() *gap.Gap {
 	}
 	next := putBackText(file) + "; otherwise " + e.adviceWithoutBackup()
 	switch silent := e.Node.SilentSockets; {
+	case e.canRewriteDeviceFile():
+		next = inOneLine(e.command.rewriteDeviceFile())
 	case mayHavePlugin && e.nodeShowsMore():
 		next = e.command.verifyOnNode()
 	case silent != nil:

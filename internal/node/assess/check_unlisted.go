@@ -31,6 +31,9 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 	_, isDirectory := ch.original().Node.Directories[p.File]
 	isMissingNow := p.Code == finding.FileMissing.Code && !isDirectory
 	canPromiseRewrite := ch.Node.Kubelet.Running && p.File != startup.DRAManagerState
+	if p.File == startup.DeviceCheckpoint && ch.canRewriteDeviceFile() { // the steps have a quicker way
+		canPromiseRewrite = false
+	}
 	if isMissingNow && canPromiseRewrite {
 		d.note.text = "nothing is lost yet: the running kubelet writes the file again when a pod with " + assignments + " starts"
 	}

@@ -288,9 +288,12 @@ func (r *Result) WithPodNames(text string) string { return withPodNames(r.Snapsh
 
 // Readmission describes what happens when the kubelet starts with the fixed files and admits the running pods again.
 // losses has sentences on the pods that it stops or moves, or on why that is unknown. prevention has the edits of the
-// configuration that would avoid those losses.
+// configuration that would avoid those losses, and the step that brings back a device file which the plan leaves lost.
 func (f *Fix) Readmission() (losses, prevention []string) {
 	ch := f.After.mainChecker()
+	if ch.canRewriteDeviceFile() {
+		prevention = append(prevention, ch.command.rewriteDeviceFile()[0].Text)
+	}
 	for _, p := range ch.readmissionLosses() {
 		losses = append(losses, rejectionMessages(ch.Node, p)...)
 	}

@@ -290,12 +290,13 @@ func (t *trial) isUnknowable(o obstacle) bool {
 }
 
 // chooseFix picks the ckpt fix command that the plan needs, and stores it in t.fix. Several steps may ask for ckpt fix,
-// but one run repairs all files. If any of those steps has --allow-loss, the chosen command has it too. t.fix stays nil
+// but one run repairs all files. If any of those steps has --allow-loss or --pods, the chosen command has it too. t.fix stays nil
 // if other steps have already solved the problems that were left to ckpt fix.
 //
 // It returns false if the plan does not work: ckpt fix cannot solve one of those problems, or only with a loss that the
 // problem's step does not allow.
 func (t *trial) chooseFix() bool {
+	needsPodList := false
 	for _, st := range t.steps {
 		fix := findFirst(st.actions, Action.isFix)
 		if fix == nil {
@@ -309,6 +310,10 @@ func (t *trial) chooseFix() bool {
 		}
 		if t.fix == nil || fix.AllowLoss {
 			t.fix = fix
+		}
+		needsPodList = needsPodList || fix.ckpt.freshPodList
+		if needsPodList {
+			t.fix = new(t.fix.withPodList())
 		}
 		if st.untested { // this fix cannot be simulated, so it is assumed to work
 			continue

@@ -10,7 +10,7 @@ import (
 // ends with a start of the kubelet, which depends on every other fault too.
 func solveFor(ch checker) solution {
 	whole := ch.wholeNode()
-	out := newSearch(whole).solve()
+	out := newSearch(whole).solveNode()
 	if path := pathToFix(ch, newChecker(whole), out); path != "" {
 		out.moveFixTo(path)
 	}

@@ -1,7 +1,6 @@
 package remedy
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
@@ -35,10 +34,7 @@ func (p *planner) dependentsOf(file string) *dependents {
 // podsWithDevices returns nil unless the node shows that no pod has a device. For that, no pod may request a device, and
 // the damaged file may not contain the UID of a pod on the node.
 func (p *planner) podsWithDevices() *dependents {
-	isNamed := func(pod *inventory.Pod) bool {
-		return pod.MayExist() && bytes.Contains(p.input.Files[startup.DeviceCheckpoint], []byte(pod.UID))
-	}
-	if in := p.evidence(); !in.RunsWithoutDevices() || slices.ContainsFunc(in.Inventory().Pods, isNamed) {
+	if in := p.evidence(); !in.RunsWithoutDevices() || in.DeviceFileNamesAPod() {
 		return nil
 	}
 	return &dependents{whyNone: "no pod requests a device"}

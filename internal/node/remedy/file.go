@@ -66,6 +66,9 @@ func (p *planner) dropUnsigned(file string) *Step {
 func (p *planner) lossByEmptying(file string) (losers []startup.Holder, lossUnknown bool, basis string) {
 	const unavoidable = "the file cannot be repaired without a loss"
 	holders, readable := p.input.Holders(file)
+	if file == startup.DeviceCheckpoint { // the kubelet keeps the entries of ended pods until it next allocates a device
+		holders, readable = nil, false
+	}
 	if len(holders) > 0 {
 		return holders, !readable, unavoidable
 	}
@@ -109,10 +112,6 @@ func (p *planner) emptyState(kind kubelet.Kind) (content any, ok bool) {
 		}
 		return start.CPU, true
 	case kubelet.Device:
-		v := p.input.Verdict(startup.DeviceCheckpoint)
-		if v.State == kubelet.StateCorrupt && !format.LacksChecksum(v.Checksums) {
-			return nil, false // the checksum is wrong, so someone may have deleted an entry
-		}
 		return new(kubelet.DeviceState), p.evidence().RunsWithoutDevices()
 	case kubelet.DRA:
 		return new(kubelet.DRAState), true

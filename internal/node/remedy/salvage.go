@@ -3,9 +3,6 @@ package remedy
 import (
 	"bytes"
 
-	"github.com/go-json-experiment/json/jsontext"
-
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
@@ -13,8 +10,8 @@ import (
 )
 
 // salvage proposes a valid file with what can still be read of a damaged one, adapted to the node where that is necessary.
-// It returns nil if nothing can be read, if the adaptation fails, or if a device file may lack an entry. Normally the step
-// counts as a loss for unknown pods, because entries may have been in the unreadable part.
+// It returns nil if nothing can be read, if the adaptation fails, or if a device file lacks more than the end of its checksum.
+// Normally the step counts as a loss for unknown pods, because entries may have been in the unreadable part.
 func (p *planner) salvage(file string) *Step {
 	old := p.input.Files[file]
 	readable, truncated := p.encodeReadablePart(file, old)
@@ -26,18 +23,10 @@ func (p *planner) salvage(file string) *Step {
 	if lacksOnlyEndOfChecksum { // nothing is lost
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}
 	}
+	// One entry makes the kubelet check every pod that requests its resource. With a part of the device file, the kubelet can
+	// therefore reject running pods that it would keep with the damaged file.
 	if file == startup.DeviceCheckpoint {
-		state, _ := p.input.ContentOf(file, readable).(*kubelet.DeviceState)
-		if state == nil || len(state.PodDeviceEntries) == 0 {
-			return nil // a valid file without entries helps no pod, and can hide that pods may get no devices
-		}
-		// One kept entry makes the kubelet check every pod that requests its resource. With only some of the entries, the
-		// kubelet can therefore reject running pods that it would keep with the damaged file.
-		if !isDamagedAfterDeviceEntries(old, readable) {
-			return nil
-		}
-		// The rest of RegisteredDevices may be lost, so none of it is kept. Plugins report their devices when they register.
-		readable = p.encode(&kubelet.DeviceState{PodDeviceEntries: state.PodDeviceEntries, RegisteredDevices: map[string][]string{}})
+		return nil
 	}
 	if recordsResizes(file) && p.input.Running.Idle() {
 		return nil // the pods' specs are a safer source than values that no checksum confirms
@@ -69,27 +58,6 @@ func (p *planner) salvage(file string) *Step {
 	}
 	return step
 }
-
-// isDamagedAfterDeviceEntries reports whether the damage in a device file comes only after its list of entries. readable is the
-// valid file that encodeReadablePart has made of it.
-func isDamagedAfterDeviceEntries(damaged, readable []byte) bool {
-	fault := jsonfault.Find(damaged)
-	if fault == nil { // only the checksum shows the damage, so an entry may have been deleted
-		return false
-	}
-	beforeFault := damaged[:fault.Offset]
-	_, rest, _ := bytes.Cut(beforeFault, []byte(`"PodDeviceEntries":`))
-	list, err := jsontext.NewDecoder(bytes.NewReader(rest)).ReadValue()
-	// Encoding reproduces a list that a kubelet has written. If the text differs, a member may be missing or misspelt.
-	if err != nil || list.Compact() != nil || !bytes.Contains(readable, list) {
-		return false
-	}
-	// If some digits of the checksum can still be read, they must match. Otherwise an entry may have been deleted.
-	digits := deviceChecksum().FindSubmatch(beforeFault)
-	return digits == nil || bytes.HasPrefix(deviceChecksum().FindSubmatch(readable)[1], digits[1])
-}
-
-var deviceChecksum = lazyregexp.New(`(?i)"checksum"\s*:\s*(\d+)`)
 
 // proposeReadablePart returns a step that writes readable in place of the damaged file. The content is adapted to the node if
 // it is faulty, or if alwaysAdapt is set. The result is nil if that adaptation fails.

@@ -1,12 +1,14 @@
 package startup
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // DeviceComparison is the result of comparing the device manager's file with the requests of the running pods.
@@ -63,6 +65,23 @@ func (in *Input) KnowsDeviceResources() bool {
 // little as without the file.
 func (in *Input) DeviceFileIsBlank() bool {
 	return in.IntactContent(DeviceCheckpoint) != nil && !in.KnowsDeviceResources()
+}
+
+// DeviceFileNamesAPod reports whether the device manager's file, even a damaged one, has the UID of a pod that may be on the node.
+func (in *Input) DeviceFileNamesAPod() bool {
+	return slices.ContainsFunc(in.Inventory().Pods, func(p *inventory.Pod) bool {
+		return p.MayExist() && bytes.Contains(in.Files[DeviceCheckpoint], []byte(p.UID))
+	})
+}
+
+// RequestedExtendedResources returns the extended resources that the node's pods are known to request, sorted.
+func (in *Input) RequestedExtendedResources() (names []kubelet.ResourceName) {
+	for _, p := range in.Inventory().Pods {
+		for _, c := range p.Containers {
+			names = append(names, extendedRequests(c)...)
+		}
+	}
+	return sorted.Unique(names)
 }
 
 // pluginResources returns the resources that the kubelet takes for those of device plugins. Other extended resources

@@ -87,9 +87,11 @@ func (in *Input) ReturningPodsWithDevices() (pods, unknown []Holder) {
 
 // RunsWithoutDevices reports whether pods run, and none of them can have a device from a device plugin.
 func (in *Input) RunsWithoutDevices() bool {
+	// The file keeps the entries of a pod that has ended until the kubelet next allocates a device.
 	holders, _ := in.Holders(DeviceCheckpoint)
+	listsPod := slices.ContainsFunc(holders, func(h Holder) bool { return in.Inventory().MayRun(h.Pod) })
 	requesting, unknown := in.PodsRequestingDevices()
-	return in.Running.HasRunningPods() && len(holders)+len(requesting)+len(unknown) == 0
+	return in.Running.HasRunningPods() && !listsPod && len(requesting)+len(unknown) == 0
 }
 
 func requestsExtendedResource(c inventory.Container) bool { return len(extendedRequests(c)) > 0 }

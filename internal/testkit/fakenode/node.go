@@ -208,11 +208,6 @@ func (n *Node) ReplaceText(file, old, new string) {
 	n.Files[file] = bytes.ReplaceAll(n.Files[file], []byte(old), []byte(new))
 }
 
-// CutAfterDeviceEntries truncates the device file after its list of entries, so that ckpt fix can salvage it.
-func (n *Node) CutAfterDeviceEntries() {
-	n.Files[DeviceFile], _, _ = bytes.Cut(n.Files[DeviceFile], []byte(`"RegisteredDevices"`))
-}
-
 // RemovePod removes a pod from a file, with checksums that match again.
 func (n *Node) RemovePod(file, pod string) {
 	n.T.Helper()

@@ -1,6 +1,7 @@
 package fakenode
 
 import (
+	"bytes"
 	"maps"
 	"path"
 	"slices"
@@ -181,7 +182,11 @@ var Situations = []Situation{
 		n.ReplaceText(AllocatedFile, `{\"limits\":{\"cpu\":\"2\",\"memory\":\"2Gi`, `{\"limits\":{\"cpu\":\"2\",\"memory\":\"4Gi`)
 	}, ""},
 	{"The file of the device manager truncated", func(n *Node) { n.Files[DeviceFile] = n.Files[DeviceFile][:900] }, ""},
-	{"The same, after ckpt fix --allow-loss", func(n *Node) { n.CutAfterDeviceEntries(); n.Fix("--allow-loss") }, ""},
+	{"The file of the device manager with a wrong checksum", func(n *Node) {
+		content, _, _ := bytes.Cut(n.Files[DeviceFile], []byte(`"Checksum"`))
+		n.Files[DeviceFile] = []byte(string(content) + `"Checksum":12345}`)
+	}, ""},
+	{"An empty memory file, after ckpt fix --allow-loss", func(n *Node) { n.Files[MemoryFile] = nil; n.Fix("--allow-loss") }, ""},
 	{"A file deleted while pods run", func(n *Node) { delete(n.Files, CPUFile) }, ""},
 	{"Both files deleted while pods run", func(n *Node) { delete(n.Files, CPUFile); delete(n.Files, MemoryFile) }, ""},
 	{"All state files deleted while pods run", func(n *Node) { n.Files = nil }, ""},
