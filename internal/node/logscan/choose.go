@@ -20,7 +20,7 @@ func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match)
 	slices.SortStableFunc(all, mostInformativeFirst)
 	for _, m := range all {
 		isFirst := chosen == nil
-		isFurtherCause := m.entry.Rank != message.Wrapper && !slices.ContainsFunc(chosen, m.overlaps)
+		isFurtherCause := m.entry.Rank < message.Wrapper && !slices.ContainsFunc(chosen, m.overlaps)
 		if (isFirst || isFurtherCause) && r.isGenuine(m, all, who, isFatal) {
 			chosen = append(chosen, m)
 		}
@@ -136,20 +136,19 @@ func isStatus(text message.Text) bool { return !strings.Contains(string(text), "
 // search ignores case, spaces and punctuation. A match is accidental if:
 //
 //   - it begins in the middle of a word;
-//   - its message has the rank Wrapper and the case differs (wrappers are short, so they easily match by chance);
-//   - its message is a status such as OutOfmemory, but the record does not use it as one.
+//   - its message is a wrapper or a fallback, and the case differs (they are short, so they easily match by chance).
 func (r *record) isAccidental(m match) bool {
 	from, to := r.span(m, 0) // of the message's first phrase
 	if startsWithinWord := from > 0 && isAlphanumeric(r.text[from-1]); startsWithinWord {
 		return true
 	}
-	if m.entry.Rank == message.Wrapper {
+	if m.entry.Rank >= message.Wrapper {
 		wholeMessage, firstPhraseInRecord := onlyLetters(string(m.text)), onlyLetters(string(r.text[from:to]))
 		if hasSameCase := strings.HasPrefix(wholeMessage, firstPhraseInRecord); !hasSameCase {
 			return true
 		}
 	}
-	return isStatus(m.text) && !r.isUsedAsStatus(m)
+	return false
 }
 
 // isUsedAsStatus reports whether a match of a pod's status, such as OutOfmemory, is a whole word. The word must also
@@ -162,10 +161,11 @@ func (r *record) isUsedAsStatus(m match) bool {
 	switch {
 	case endsInValue && !letterFollows: // the value is missing, as in a bare "OutOf"
 		return false
-	case !endsInValue && letterFollows: // the match is only the start of a longer word
+	case !endsInValue && to < len(r.text) && isAlphanumeric(r.text[to]): // the match is only the start of a longer word
 		return false
 	}
-	return r.isPastedAlone(m) || beforeStatus().Match(r.text[:from])
+	const maxColumn = 256 // bounds the time, because a long record can have a word such as nodeName many times
+	return r.isPastedAlone(m) || beforeStatus().Match(r.text[max(0, from-maxColumn):from])
 }
 
 var notLetters = lazyregexp.New(`[^A-Za-z]+`)

@@ -196,7 +196,7 @@ func (f *Finding) precision() int {
 		return completeCause
 	case f.Entry.Rank == message.Specific, f.Entry.Rank == message.Common:
 		return causeWithMissingValues
-	case f.Entry.Rank == message.Unknown:
+	case f.Entry.Rank == message.Unknown, f.Entry.Rank == message.Fallback:
 		return unknownError
 	case f.Entry.Rank == message.Reasonless:
 		return failureWithoutReason

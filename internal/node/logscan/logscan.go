@@ -148,7 +148,7 @@ func (s *scanner) add(r *record) {
 		s.IsLog = s.NoEntries || r.looksLikeLog()
 	}
 	s.addStart(r)
-	matches := findMatches(r.letters)
+	matches := r.findMatches()
 	if matches == nil && r.isRoutine() {
 		return
 	}

@@ -148,15 +148,17 @@ const (
 	maxAnchors = 64   // anchors that are tried in one record
 )
 
-// findMatches returns the known messages that occur in letters, which is a text reduced to its lower-case letters and digits. It
-// first looks for the longest phrase of a message, its anchor, and then for the other phrases around that. To bound its time, it
-// stops after it has found maxAnchors anchors.
-func findMatches(letters []byte) (found []match) {
-	byKey := catalogue()
+// findMatches returns the known messages that occur in the record. It first looks for the longest phrase of a message, its
+// anchor, and then for the other phrases around that. To bound its time, it stops after it has found maxAnchors anchors.
+func (r *record) findMatches() (found []match) {
+	letters, byKey := r.letters, catalogue()
 	tried := 0
 	for at := 0; at+keyLength <= len(letters) && tried < maxAnchors; at++ {
 		for _, p := range byKey[catalogueKey(letters[at:])] {
 			if !bytes.HasPrefix(letters[at:], p.phrases[p.anchor]) {
+				continue
+			}
+			if isStatus(p.text) && !r.isUsedAsStatus(match{p, []int{at}}) { // a common word must not use up the anchors
 				continue
 			}
 			tried++

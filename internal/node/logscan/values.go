@@ -35,7 +35,7 @@ func (r *record) read(m match) Finding {
 		}
 	}
 	// isShort means that only the first words of the message were matched. A wrapper says which step failed, but not why.
-	lacksCause := m.isShort || m.entry.Rank == message.Wrapper
+	lacksCause := m.isShort || m.entry.Rank >= message.Wrapper
 	f.isVague = lacksCause || lacksValue
 	f.Cut = f.isVague && r.isTruncated
 	return f

@@ -58,6 +58,8 @@ type Entry struct {
 	QuotesDriver bool
 	// DelaysEnd is set if it keeps a pod from ending rather than from starting.
 	DelaysEnd bool
+	// MayBeEviction is set if the kubelet uses the same words when it evicts a running pod.
+	MayBeEviction bool
 }
 
 // Say puts a message of this entry in plain words. It fills the template e.Says with the values found in the message,
@@ -110,6 +112,8 @@ const (
 	// Wrapper messages say which step has failed, and a kubelet puts them around the error that says why. A wrapper is
 	// reported if that error is not recognised, so its entry must be true whatever the error is.
 	Wrapper
+	// Fallback messages say only that a pod was rejected. They count if nothing else names the reason.
+	Fallback
 	// Unknown and Reasonless are the ranks of the two entries below, which are in no topic.
 	Unknown
 	Reasonless
@@ -125,7 +129,7 @@ var (
 // topic, and the last resort for the command is ckpt verify.
 func Topics() []Topic {
 	topics := []Topic{damagedFile, changedMachine, otherRelease, changedConfig, wrongConfig, wrongFlag, ignoredInput,
-		rejectedPod, unscheduledPod, waitingPod, harmless}
+		rejectedPod, uncheckedRejection, unscheduledPod, waitingPod, harmless}
 	for i, topic := range topics {
 		var entries []Entry // a copy, so that the package's variables stay as they are
 		for _, entry := range topic.Entries {

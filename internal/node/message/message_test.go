@@ -21,7 +21,8 @@ var wrapper = regexp.MustCompile(`^(could not restore state from checkpoint|fail
 // The messages of plainTopics are in plain words, so their meaning would only repeat them. crypticEntries are the exceptions.
 var (
 	plainTopics = []string{
-		changedMachine.Title, changedConfig.Title, wrongConfig.Title, wrongFlag.Title, rejectedPod.Title, unscheduledPod.Title, waitingPod.Title,
+		changedMachine.Title, changedConfig.Title, wrongConfig.Title, wrongFlag.Title, rejectedPod.Title, uncheckedRejection.Title,
+		unscheduledPod.Title, waitingPod.Title,
 	}
 	crypticEntries = []string{
 		"memory-amounts-changed", "hugepage-size-gone", "reserved-memory-inexact", "topology-affinity", "status-topology-affinity",

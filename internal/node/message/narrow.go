@@ -13,12 +13,25 @@ func narrowShortage(v Values) string {
 	switch resource := v["resource"]; {
 	case resource == "pods":
 		return "the node has as many pods as maxPods or podsPerCore allows"
-	case resource == "cpu", resource == "memory", resource == "ephemeral-storage":
-		return "pods request more than the node can allocate, possibly because a reservation was raised or the scheduler was bypassed"
+	case resource == "cpu", resource == "memory":
+		return overcommitted
 	case strings.HasPrefix(resource, "hugepages-"):
 		return "pods request more hugepages than the kubelet knows of; " + hugepagesNeedRestart
+	}
+	return narrowUncheckedShortage(v)
+}
+
+const overcommitted = "pods request more than the node can allocate, possibly because a reservation was raised or the scheduler was bypassed"
+
+// narrowUncheckedShortage is like narrowShortage, but only for the resources whose totals ckpt does not check.
+func narrowUncheckedShortage(v Values) string {
+	resource := v["resource"]
+	remark := "; " + notChecked + " the reason OutOf" + resource
+	switch {
+	case resource == "ephemeral-storage":
+		return overcommitted + remark
 	case strings.Contains(resource, "/"):
-		return "possibly other pods have the devices, some devices are unhealthy, or their device plugin had not registered yet"
+		return "possibly other pods have the devices, some devices are unhealthy, or their device plugin had not registered yet" + remark
 	}
 	return ""
 }

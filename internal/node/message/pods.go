@@ -18,6 +18,8 @@ const fitsPod = explain + " --fits POD.yaml"
 const (
 	misaligned       = "topologyManagerPolicy requires them on the same NUMA nodes, but the scheduler sees only the totals of the whole node"
 	pluginCallFailed = "either the plugin returned this error, or the kubelet got no usable answer from it; the plugin's log may say more"
+	podRequestTooLow = "the pod-level request must be larger than the exclusive requests together; raise it"
+	podLevelOff      = "the feature gate PodLevelResources is off on this node"
 	diskFails        = "possibly the disk of /var/lib/kubelet is full, read-only or failing"
 )
 
@@ -82,13 +84,13 @@ var rejectedForCPUsOrMemory = []Entry{{
 	Texts: []Text{"pod rejected, sum of exclusive container {resource} requests equals pod budget",
 		"pod rejected, pod has shared init containers but no {resource} available for them"},
 	Says:  "the pod's containers with exclusive resources leave no {resource} for its other containers",
-	Cause: "the pod-level request must be larger than the exclusive requests together; raise it",
+	Cause: podRequestTooLow,
 	Next:  fitsPod,
 }, {
 	ID:    "pod-level-resources-off",
 	Texts: []Text{"PodLevelResources feature gate is disabled"},
 	Says:  "the pod has pod-level resources, which this node does not support",
-	Cause: "the feature gate PodLevelResources is off on this node",
+	Cause: podLevelOff,
 	Next:  verify,
 }}
 
@@ -153,11 +155,24 @@ var rejectedWithoutDetail = []Entry{{
 	Cause: "with full-pcpus-only, the request must be a whole number of cores, and enough whole cores must be free",
 	Next:  fitsPod, Rank: Wrapper,
 }, {
-	ID:    "status-out-of-resource",
-	Texts: []Text{"OutOf{resource}"},
-	Says:  "the node is short of {resource}",
-	Cause: "pods request more than the node can allocate; the pod's events show the amounts",
-	Next:  describe, Rank: Wrapper,
+	ID:     "status-out-of-resource",
+	Texts:  []Text{"OutOf{resource}"},
+	Says:   "the node is short of {resource}",
+	Cause:  "pods request more than the node can allocate; the pod's events show the amounts",
+	Narrow: narrowUncheckedShortage,
+	Next:   describe, Rank: Wrapper,
+}, {
+	ID:    "status-shared-pool-empty",
+	Texts: []Text{"EmptyPodSharedPoolError"},
+	Says:  "the pod's containers with exclusive resources leave nothing for its other containers",
+	Cause: podRequestTooLow,
+	Next:  fitsPod, Rank: Wrapper,
+}, {
+	ID:    "status-pod-level-resources",
+	Texts: []Text{"PodLevelResourcesNotSupported"},
+	Says:  "the pod has pod-level resources, which this node does not support",
+	Cause: podLevelOff,
+	Next:  verify, Rank: Wrapper,
 }, {
 	ID:    "status-unexpected",
 	Texts: []Text{"UnexpectedAdmissionError"},

@@ -193,6 +193,8 @@ func sentenceStart(f *logscan.Finding) string {
 		return "the kubelet did not start: "
 	case f.Effect == message.Ignores:
 		return "the kubelet reported a problem that does not stop it: "
+	case f.Entry.MayBeEviction:
+		return "the kubelet rejected or evicted " + pods + ": "
 	case f.Effect == message.Rejects:
 		return "the kubelet did not admit " + pods + ": "
 	case f.Effect == message.MayReject:
