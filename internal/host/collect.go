@@ -18,6 +18,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // Collection is the result of Collect: the snapshot of a node, and the archive from which it can be read again.
@@ -60,48 +61,61 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 	case snap.NoKubelet():
 		return nil, fmt.Errorf("there is no kubelet: %s does not exist", snap.HostDir)
 	}
-	safeName := cmp.Or(unsafeInName.ReplaceAllString(snap.Name, "_"), "node")
+	addresses := addressesOf(snap)
+	safeName := cmp.Or(unsafeInName.ReplaceAllString(addresses.ReplaceString(snap.Name), "_"), "node")
 	// The name is shortened so that it fits into a file name of 255 bytes, even with a prefix and an extension.
 	collection := &Collection{Snapshot: snap, Top: fmt.Sprintf("%.200s", safeName)}
 	recording.Rewrite(func(name string, content []byte) []byte {
 		if name == path.Join("/", snap.Dir, rewrite.Log) { // it is always shortened, so it does not count as masked
 			return summaryOfFixLog(content)
 		}
-		masked := r.maskFile(ctx, name, content)
+		masked := r.maskFile(ctx, name, content, addresses)
 		if !bytes.Equal(masked, content) {
 			collection.Masked = append(collection.Masked, name)
 		}
 		return masked
 	})
 	slices.Sort(collection.Masked)
-	metadata := manifest.Manifest{Masked: collection.Masked, Facts: r.facts, Index: recording.Index()}
-	collection.Archive, err = packArchive(metadata, collection.Top, recording)
+	recording.Rename(addresses.ReplaceString) // the node's name may be an address, and is a part of the names of its static pods
+	metadata, err := manifest.Encode(manifest.Manifest{Masked: collection.Masked, Facts: r.facts, Index: recording.Index()})
+	if err != nil {
+		return nil, err
+	}
+	collection.Archive, err = packArchive(addresses.Replace(metadata), collection.Top, recording)
 	if ctx.Err() != nil { // cancelling cuts the diagnosis in maskState short without an error, so it is reported here
 		return collection, ctx.Err()
 	}
 	return collection, err
 }
 
+// addressesOf returns the substitutes for a node's public IP addresses. If the node's name is one, it gets the first
+// substitute, so that the name is the same in all archives of the node.
+func addressesOf(snap *node.Snapshot) *secret.Addresses {
+	addresses := new(secret.Addresses)
+	addresses.ReplaceString(snap.Name)
+	return addresses
+}
+
 // maskFile returns the content of a collected file with its secrets masked.
-func (r *reader) maskFile(ctx context.Context, name string, content []byte) []byte {
+func (r *reader) maskFile(ctx context.Context, name string, content []byte, addresses *secret.Addresses) []byte {
 	isConfig := slices.ContainsFunc(r.snap.Source.Files(), func(f config.File) bool { return path.Join("/", f.Name) == name })
 	switch {
 	case isConfig: // a file that the kubelet reads as its configuration is masked as such, whatever its path
-		return secret.Config(content)
+		return addresses.Replace(secret.Config(content))
 	case looksLikeStateFile(name):
-		return maskState(ctx, name, content)
+		return maskState(ctx, name, content, addresses)
 	case isWithin(name, "/sys") || path.Dir(name) == "/proc": // these describe the machine, and hold no secrets
 		return content
 	}
-	return secret.Config(content) // this masks the whole content of a file of an unknown kind
+	return addresses.Replace(secret.Config(content)) // this masks the whole content of a file of an unknown kind
 }
 
 // maskState returns the content of a state file with its secrets masked. If the file is corrupt, masking first searches for
 // the content before the damage, so that the masked file can still be diagnosed. That search may take up to diagnosisTime.
-func maskState(ctx context.Context, name string, content []byte) []byte {
+func maskState(ctx context.Context, name string, content []byte, addresses *secret.Addresses) []byte {
 	ctx, cancel := context.WithTimeout(ctx, diagnosisTime)
 	defer cancel()
-	return secret.StateFile(ctx, name, content)
+	return secret.StateFile(ctx, name, content, addresses)
 }
 
 // MaskAlike masks the secrets in the nodes' state files, in place, as ckpt collect does. That lets ckpt diff compare a node with
@@ -111,18 +125,15 @@ func MaskAlike(ctx context.Context, nodes []*node.Snapshot) {
 		if n.Collected {
 			continue
 		}
-		for name, content := range n.Files {
-			n.Files[name] = maskState(ctx, name, content)
+		addresses := addressesOf(n)
+		for name, content := range sorted.All(n.Files) {
+			n.Files[name] = maskState(ctx, name, content, addresses)
 		}
 	}
 }
 
-// packArchive returns a gzipped tar archive with the manifest and the recorded files below the directory top.
-func packArchive(m manifest.Manifest, top string, recording *input.Recording) ([]byte, error) {
-	text, err := manifest.Encode(m)
-	if err != nil {
-		return nil, err
-	}
+// packArchive returns a gzipped tar archive with the manifest's text and the recorded files below the directory top.
+func packArchive(text []byte, top string, recording *input.Recording) ([]byte, error) {
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
 	w := tar.NewWriter(z)

@@ -33,8 +33,8 @@ The archive contains the state files, the kubelet's release, flags and
 configuration, a description of the machine, and the names, CPUs and memory of
 pods. Text is left out or masked unless it is known to be harmless.
 
-The archive keeps names and IP addresses. If these are confidential, do not
-publish the archive.
+Public IP addresses are replaced. The archive keeps private addresses, and the
+names of the node and its pods. If these are confidential, do not publish it.
 
 FILE must not exist yet. Use - for standard output. Without FILE, collect writes
 to standard output, or to ckpt-NODE.tar.gz if standard output is a terminal.

@@ -119,7 +119,7 @@ func TestSecretsStayInRecordedFiles(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE(blob)), uint64(effort.Times(1))))
 			spoilt := spoilState(random, "", blob)
-			if masked := string(secret.StateFile(t.Context(), "", spoilt)); showsMarker(masked) {
+			if masked := string(secret.StateFile(t.Context(), "", spoilt, new(secret.Addresses))); showsMarker(masked) {
 				t.Errorf("with %s\nthe masked file has the marker: %s", spoilt, lineWithMarker(masked))
 			}
 		})

@@ -229,11 +229,20 @@ func (r *Recording) recordListing(dir string, f file) (map[string]*archiveEntry,
 // Rewrite replaces the recorded content of each file that is not empty by the result of change, which gets the file's
 // clean, absolute path.
 func (r *Recording) Rewrite(change func(name string, content []byte) []byte) {
-	for name, e := range r.entries {
+	for name, e := range sorted.All(r.entries) {
 		if len(e.content) > 0 {
 			e.content = change("/"+name, e.content)
 		}
 	}
+}
+
+// Rename replaces each recorded path by the result of change, which must treat each element of a path for itself.
+func (r *Recording) Rename(change func(name string) string) {
+	renamed := make(map[string]*recorded, len(r.entries))
+	for name, e := range sorted.All(r.entries) {
+		renamed[change(name)] = e
+	}
+	r.entries = renamed
 }
 
 // Index returns the facts about the recorded paths that a tar archive of them cannot express. ckpt collect stores it next to

@@ -8,7 +8,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
-	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -41,5 +40,5 @@ func checkOneOf[T ~string](field string, value T, known ...T) error {
 	if slices.Contains(known, value) {
 		return nil
 	}
-	return fmt.Errorf("is damaged, or needs a newer ckpt: %s has the unknown value %q", field, secret.Text(string(value)))
+	return fmt.Errorf("is damaged, or needs a newer ckpt: %s has an unknown value", field)
 }

@@ -15,7 +15,9 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
@@ -26,6 +28,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
@@ -88,9 +91,9 @@ func Decode(text []byte) (Manifest, error) {
 	var head struct {
 		Format int `json:"format"`
 	}
-	switch err := json.Unmarshal(text, &head); {
+	switch err := oldjson.Unmarshal(text, &head); {
 	case err != nil:
-		return Manifest{}, fmt.Errorf("is damaged: %w", err)
+		return Manifest{}, fmt.Errorf("is damaged: %s", describeFault(err))
 	case head.Format < 1 || head.Format > currentFormat:
 		return Manifest{}, fmt.Errorf("has format %d, but this ckpt reads formats 1 to %d; use the ckpt that collected the node, or a newer one",
 			head.Format, currentFormat)
@@ -105,9 +108,24 @@ func Decode(text []byte) (Manifest, error) {
 	if err := decoder.Decode(&stored); err != nil {
 		// Go 1.27 quotes the keys of maps in a type error, so use the error of the old decoder if it finds one.
 		err = cmp.Or(oldjson.Unmarshal(text, new(storedManifest)), err)
-		return Manifest{}, fmt.Errorf("is damaged, or needs a newer ckpt: %w", err)
+		return Manifest{}, fmt.Errorf("is damaged, or needs a newer ckpt: %s", describeFault(err))
 	}
 	return loadManifest(stored), nil
+}
+
+// describeFault says why a manifest does not decode. The decoder's own errors quote values, which may be secret in a damaged
+// file. So the result has only a position, or the name of a field.
+func describeFault(err error) string {
+	if offset, isSyntaxError := oldjson.SyntaxOffset(err); isSyntaxError {
+		return fmt.Sprintf("it is not valid JSON at byte %d", offset)
+	}
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return cmp.Or(secret.FlagName(wrong.Field), "the document") + " has a value that is not of type " + wrong.Type.String()
+	}
+	if quoted, isUnknown := strings.CutPrefix(err.Error(), "json: unknown field "); isUnknown { // this error has no type
+		return "it has the unknown field " + secret.FlagName(strings.Trim(quoted, `"`))
+	}
+	return "it has a time, an amount, a list of CPUs or another value that is not valid"
 }
 
 // countCPUs counts the CPUs in all strings of a JSON document that parse as CPU lists, such as "0-3,8", to bound the

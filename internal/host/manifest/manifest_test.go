@@ -143,7 +143,7 @@ func TestDecodeRefuses(t *testing.T) {
 		{"later format", `{"format":99}`, "has format 99"},
 		{"unknown fact", `{"format":1,"facts":{"later":1}}`, "needs a newer ckpt"},
 		{"unknown fact of a container", withContainers(`{"Later":1},`), "needs a newer ckpt"},
-		{"wrong type, named without its key", `{"format":4,"facts":{"launch":{"Copied":{"secret":[]}}}}`, ".Copied of type string"},
+		{"wrong type, named without its key", `{"format":4,"facts":{"launch":{"Copied":{"secret":[]}}}}`, ".Copied has a value that is not of type string"},
 		{"bad cpuset", withContainers(`{"CPUs":"3-1"},`), "is damaged"},
 		{"many values", withContainers(strings.Repeat(`{},`, maxValues)), "is too large"},
 		{"many CPUs", withContainers(strings.Repeat(`{"CPUs":"0-8000"},`, 600)), "is too large"},

@@ -79,7 +79,7 @@ func maskedClaims(s kubelet.DRAState) *kubelet.DRAState {
 
 // maskMessage masks a protobuf message in a state file, in place. text is the message in base64, and field is the name of its JSON
 // member: podList for a list of pods, and otherwise that of a device plugin's response, in which the words in public are kept.
-func maskMessage(field string, text []byte, public Words) {
+func (m stateMask) maskMessage(field string, text []byte, public Words) {
 	message, err := base64.StdEncoding.Strict().AppendDecode(nil, text)
 	hasLineBreaks := base64.StdEncoding.EncodedLen(len(message)) != len(text) // the decoder skips them
 	if err != nil || hasLineBreaks {
@@ -91,10 +91,21 @@ func maskMessage(field string, text []byte, public Words) {
 		}
 		return
 	}
+	hideAddresses := func(value []byte) {
+		if m.addresses != nil {
+			zeroAddresses(value)
+		}
+	}
 	if strings.EqualFold(field, "podList") {
-		kubepod.EachText(message, maskPodText)
+		kubepod.EachText(message, func(value []byte, content kubepod.Content) {
+			maskPodText(value, content)
+			hideAddresses(value)
+		})
 	} else {
 		maskResponse(message, public)
+		eachField(message, func(_ protowire.Number, entry []byte) {
+			eachField(entry, func(_ protowire.Number, value []byte) { hideAddresses(value) })
+		})
 	}
 	base64.StdEncoding.Encode(text, message)
 }

@@ -21,16 +21,20 @@ import (
 // ckpt diagnoses a corrupt file by searching for the original content that matches the stored checksum. That must still work
 // after masking. So StateFile searches for the original now, until ctx ends, and gives the result the checksums of the masked
 // original.
-func StateFile(ctx context.Context, name string, blob []byte) []byte {
+//
+// addresses replaces the public IP addresses in the file.
+func StateFile(ctx context.Context, name string, blob []byte, addresses *Addresses) []byte {
 	verdict, options := judgeForMasking(name, blob)
 	mask := newStateMask(blob, verdict)
-	masked := mask.apply(blob)
+	mask.addresses = addresses
+	sameLength := mask.apply(blob)
+	masked := addresses.Replace(sameLength)
 	if bytes.Equal(masked, blob) {
 		return blob
 	}
 	var result maskedState
 	if original := findOriginal(ctx, name, blob, verdict); original != nil {
-		result = mask.maskDamaged(masked, blob, original, options)
+		result = mask.maskDamaged(sameLength, blob, original, options)
 	} else {
 		result = maskedState{text: masked, oldChecksums: verdict.Checksums, newChecksums: kubelet.Judge(masked, options).Checksums}
 	}
@@ -59,9 +63,9 @@ func (m stateMask) maskDamaged(maskedDamaged, damagedFile, original []byte, opti
 	m.maskEverything = isMisnamed(original, originalVerdict)
 	maskedOriginal := m.apply(original)
 	return maskedState{
-		text:         withSmallDamage(maskedDamaged, damagedFile, maskedOriginal, original),
+		text:         m.addresses.Replace(withSmallDamage(maskedDamaged, damagedFile, maskedOriginal, original)),
 		oldChecksums: originalVerdict.Checksums,
-		newChecksums: kubelet.Judge(maskedOriginal, options).Checksums,
+		newChecksums: kubelet.Judge(m.addresses.Replace(maskedOriginal), options).Checksums,
 	}
 }
 
@@ -184,6 +188,7 @@ type stateMask struct {
 	vouched        Words             // words that a valid checksum covers; the only way to recognise unusual device IDs
 	maskEverything bool              // the file is not of the expected kind, so all of it is masked
 	masks          map[string]string // by the word that they replace
+	addresses      *Addresses        // set only for an archive
 }
 
 // newStateMask returns a mask for the state file blob, whose verdict is v. If the content is not of the kind that v expects, all
@@ -236,7 +241,7 @@ func (m stateMask) maskPieces(text []byte) {
 	isPublic := func(word string) bool { return public.Has(word) || vocabulary().allows(word) }
 	for _, p := range pieces {
 		if p.messageField != "" {
-			maskMessage(p.messageField, p.text, public)
+			m.maskMessage(p.messageField, p.text, public)
 		} else {
 			m.overwrite(p.text[p.kept:], isPublic)
 		}
