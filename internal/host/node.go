@@ -201,7 +201,9 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 		r.snap.Kubelet.StartedAsConfigured = recordOrReplay(r, &r.facts.StartedAsConfigured, r.startedAsConfigured)
 	}
 	r.readAllocatedPodNames()
-	r.readSpecs()
+	if err := r.readSpecs(); err != nil {
+		return nil, err
+	}
 	r.dropInvalidPodNames()
 	r.readStoppedDevicePods(ctx)
 	r.readOutage(ctx)

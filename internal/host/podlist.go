@@ -40,11 +40,31 @@ var errSeveralLists = errors.New("the input has several lists or pods in a row, 
 // podList holds the names and resource specs from the output of kubectl get pods. It does not change once it is
 // read.
 type podList struct {
-	names  map[string]node.Pod          // by UID
-	specs  map[string]*inventory.Spec   // by UID
-	byNode map[string][]*inventory.Spec // the same specs, by the name of their node; a pod without a node is left out
+	names    map[string]node.Pod          // by UID
+	specs    map[string]*inventory.Spec   // by UID
+	byNode   map[string][]*inventory.Spec // the same specs, by the name of their node; a pod without a node is left out
+	unusable map[string]unusableSpec      // by UID
 	// specsDropped is set if the specs took too much memory. Only names is then filled.
 	specsDropped bool
+}
+
+// unusableSpec says why the spec of a listed pod is left out: it is malformed, incomplete or too large.
+type unusableSpec struct {
+	node string
+	err  error
+}
+
+// checkPodsOf returns an error if a pod of one node is malformed, which no API server prints. The pods of other nodes do not
+// matter. knownUIDs are the pods that the node's own files mention.
+func (l *podList) checkPodsOf(nodeName string, knownUIDs map[string]bool) error {
+	for uid, spec := range sorted.All(l.unusable) {
+		_, isMalformed := errors.AsType[inventory.MalformedError](spec.err)
+		isOnNode := knownUIDs[uid] || (spec.node != "" && spec.node == nodeName)
+		if isOnNode && isMalformed && !inventory.IsPastLimit(spec.err) {
+			return fmt.Errorf("not the output of kubectl get pods: in pod %.320q, %w", l.names[uid].String(), spec.err)
+		}
+	}
+	return nil
 }
 
 // specsOfNode returns the specs of one node's pods from the list. knownUIDs are the pods that the node's own files mention.
@@ -114,7 +134,8 @@ func (r *reader) streamPods(files *input.Reader) (*podList, error) {
 // parsePods reads what kubectl get pods prints with -o json or -o yaml: a list, or one pod. It returns the names and the
 // specs of the pods. If the specs together would take more than specLimit bytes of memory, it returns only the names.
 func parsePods(src io.Reader, specLimit int) (*podList, error) {
-	list := &podList{names: map[string]node.Pod{}, specs: map[string]*inventory.Spec{}, byNode: map[string][]*inventory.Spec{}}
+	list := &podList{names: map[string]node.Pod{}, specs: map[string]*inventory.Spec{}, byNode: map[string][]*inventory.Spec{},
+		unusable: map[string]unusableSpec{}}
 	p := &podParser{
 		list:          list,
 		specBytesLeft: specLimit,
@@ -262,11 +283,13 @@ func (p *podParser) parseItem() error {
 	return p.addPod(pod)
 }
 
-// addPod records the name of the pod whose JSON is text. It also keeps the pod's spec, unless that cannot be parsed or the
+// addPod records the name of the pod whose JSON is text. It also keeps the pod's spec, or why that cannot be used, unless the
 // specs have exceeded their memory limit.
 func (p *podParser) addPod(text []byte) error {
+	var specErr error
 	if !p.list.specsDropped {
-		if spec, err := inventory.ParsePod(text); err == nil {
+		var spec *inventory.Spec
+		if spec, specErr = inventory.ParsePod(text); specErr == nil {
 			p.addSpec(spec)
 			return p.addName(spec.UID, node.Pod{Namespace: spec.Namespace, Name: spec.Name})
 		}
@@ -275,7 +298,14 @@ func (p *podParser) addPod(text []byte) error {
 	if err := oldjson.Unmarshal(text, &pod); err != nil {
 		return err
 	}
-	return p.addName(pod.Metadata.KubeletUID(), node.Pod{Namespace: pod.Metadata.Namespace, Name: pod.Metadata.Name})
+	uid := pod.Metadata.KubeletUID()
+	if specErr != nil && uid != "" {
+		var placed struct{ Spec struct{ NodeName string } }
+		_ = json.Unmarshal(text, &placed) // without a node's name, the pod is matched by its UID alone
+		p.list.unusable[uid] = unusableSpec{placed.Spec.NodeName, specErr}
+		p.nameBytes += podNameCost + len(placed.Spec.NodeName)
+	}
+	return p.addName(uid, node.Pod{Namespace: pod.Metadata.Namespace, Name: pod.Metadata.Name})
 }
 
 // addName records a pod's name, unless uid is empty. It fails once all names together exceed maxPodNames.

@@ -2,6 +2,7 @@ package host
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -12,17 +13,25 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // readSpecs sets Snapshot.Specs from two sources: the manifests of static pods, and this node's pods in the output of
-// kubectl get pods.
-func (r *reader) readSpecs() {
+// kubectl get pods. It fails if one of those pods is malformed.
+func (r *reader) readSpecs() error {
 	evidence := r.podEvidence()
 	r.snap.Specs.ByUID = map[string]*inventory.Spec{}
 	r.selectListedPods(evidence)
 	r.useListedNodeName() // the names of static pods end with it
 	r.addStaticSpecs(evidence)
 	r.addListedSpecs(evidence)
+	if r.podList == nil {
+		return nil
+	}
+	if err := r.podList.checkPodsOf(r.snap.Name, evidence.Known); err != nil {
+		return fmt.Errorf("%q: %w", r.opts.Pods, r.opts.maskParseError(err))
+	}
+	return nil
 }
 
 // addStaticSpecs reads the manifests of static pods into Snapshot.Specs, and adds the pod names that only they reveal to
@@ -86,6 +95,12 @@ func (r *reader) addListedSpecs(evidence inventory.Evidence) {
 	}
 	listed := usableSpecs(r.facts.ListedPods)
 	r.snap.Specs.AddListed(listed, evidence)
+	if r.podList != nil && !r.snap.Specs.Listed { // pods that the list has without a usable spec only seem to be missing
+		isUnaffected := func(uid string) bool { return r.podList.unusable[uid].err == nil || running.IsStaticUID(uid) }
+		if uids := slices.DeleteFunc(sorted.Keys(evidence.Cgroups), isUnaffected); len(uids) > 0 {
+			r.snap.Specs.ListFault, r.snap.Specs.Disputed = "some of its specs are incomplete or too large", uids
+		}
+	}
 	for _, spec := range listed {
 		r.snap.Pods[spec.UID] = node.Pod{Namespace: spec.Namespace, Name: spec.Name}
 	}

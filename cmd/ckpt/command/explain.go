@@ -47,7 +47,8 @@ PATH is a state file, a node's directory or archive, a log, or - for standard
 input. Without PATH, explain shows this node.
 
 The exit codes are those of verify. A log that shows a fault gives exit code 1.
-A log gives exit code 0 only if a node was checked too.`,
+A log gives exit code 0 only if a node was checked too. The exit code is 3 if
+the pod of --pod or the NUMA node of --numa is not found.`,
 		Example: `  ckpt explain
   journalctl -u kubelet | sudo ckpt explain -
   kubectl describe pod dpdk-7x | ckpt explain -
@@ -61,12 +62,12 @@ A log gives exit code 0 only if a node was checked too.`,
 	o.verifyOptions.addFlags(cmd)
 	f := cmd.Flags()
 	f.StringVar(&o.with, "with", "", "use the other state files in the kubelet's `DIR` to identify pods in a damaged file")
-	f.IntVar(&o.who.CPU, "cpu", -1, "show only which pod has CPU `N`")
-	f.IntVar(&o.who.NUMA, "numa", -1, "show only NUMA node `N`")
+	o.who.CPU, o.who.NUMA = -1, -1
+	f.Var((*numberFlag)(&o.who.CPU), "cpu", "show only which pod has CPU `N`")
+	f.Var((*numberFlag)(&o.who.NUMA), "numa", "show only NUMA node `N`")
 	f.StringVar(&o.who.Pod, "pod", "", "show only this `POD`, given as [NAMESPACE/]NAME or UID")
 	f.StringVar(&o.fits, "fits", "", "check whether the kubelet would admit a new `POD`, given as a manifest file or as cpu=8,memory=16Gi")
 	cmd.Flags().StringArrayVar(&o.set, "set", nil, "with --fits, assume `FIELD=VALUE` in the kubelet's configuration; can be repeated")
-	f.Lookup("cpu").DefValue, f.Lookup("numa").DefValue = "0", "0" // so that the help shows no default
 	outputFlag(cmd, &o.output, textOrJSON...)
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if e, ok := errors.AsType[*pflag.InvalidValueError](err); ok && e.GetFlag().Value.Type() == "int" {
@@ -84,6 +85,9 @@ func (o *explainOptions) run(cmd *cobra.Command, paths []string) error {
 	asksSeveralQuestions := (byCPU && byNUMA) || (byCPU && byPod) || (byNUMA && byPod)
 	if asksSeveralQuestions {
 		return errors.New("use only one of --cpu, --numa and --pod")
+	}
+	if cmd.Flags().Changed("pod") && !byPod {
+		return errors.New("--pod needs the name or UID of a pod")
 	}
 	if o.who.Asked() && o.output == "json" {
 		return errors.New("--cpu, --numa and --pod work only with text output; omit them to get all assignments as JSON")
@@ -149,6 +153,9 @@ func (o *explainOptions) explainNode(cmd *cobra.Command, place host.Options) err
 			}
 			fmt.Fprintln(cmd.OutOrStdout())
 		}
+		if !explained.Holdings.CanAnswer(o.who) {
+			outcome = assess.Worse(outcome, assess.Unknown)
+		}
 		return exitAfterWrite(outcome, report.WriteWho(cmd.OutOrStdout(), o.who, explained.Holdings, show))
 	}
 	write := report.ExplainNode
@@ -210,7 +217,11 @@ func (o *explainOptions) explainFiles(cmd *cobra.Command, found host.SingleFiles
 
 	how := judgeOptions{question: question, search: search, explains: true, wholeNodes: nodes.notGood(found)}
 	if o.who.Asked() { // the question is only about the content, so the files' nodes are not assessed
-		return o.judgeAll(cmd, reader, paths, &whoPrinter{w: cmd.OutOrStdout(), who: o.who, show: show}, how)
+		answers := &whoPrinter{w: cmd.OutOrStdout(), who: o.who, show: show}
+		if err := o.judgeAll(cmd, reader, paths, answers, how); err != nil || answers.hasAnswered {
+			return err
+		}
+		return exitWith(exitUndecided)
 	}
 	pages, err := o.newPrinter(cmd.OutOrStdout(), show)
 	if err != nil {
@@ -244,11 +255,12 @@ func driverCheckpoints(n *node.Snapshot) (all []report.Driver) {
 // whoPrinter answers the question of --cpu, --numa or --pod for single files. It first prints the
 // verdict of each file that is not good, and then one answer from all files together.
 type whoPrinter struct {
-	w        io.Writer
-	who      report.Who
-	show     report.Options
-	contents []any // the decoded files so far, from which Close answers
-	hasFault bool  // the outcome of some file was not good
+	w           io.Writer
+	who         report.Who
+	show        report.Options
+	contents    []any // the decoded files so far, from which Close answers
+	hasFault    bool  // the outcome of some file was not good
+	hasAnswered bool  // some content had what the question is about
 }
 
 // File takes one input file of explain --cpu, --numa or --pod. It prints the file's verdict if that is not good, and
@@ -298,7 +310,9 @@ func (p *whoPrinter) printVerdict(f report.File) error {
 
 // printHolders prints the answer to --cpu, --numa or --pod from the given decoded files.
 func (p *whoPrinter) printHolders(contents ...any) error {
-	return report.WriteWho(p.w, p.who, report.HoldingsOf(contents, p.show.Pod, nil /* machine */, "" /* reserved */), p.show)
+	holdings := report.HoldingsOf(contents, p.show.Pod, nil /* machine */, "" /* reserved */)
+	p.hasAnswered = p.hasAnswered || holdings.CanAnswer(p.who)
+	return report.WriteWho(p.w, p.who, holdings, p.show)
 }
 
 // pagePrinter writes a page for each file, with an empty line between pages.

@@ -122,8 +122,8 @@ func TestSummaryDoesNotUndercountStartingKubelets(t *testing.T) {
 
 func TestPodIsNamedAsKubectlNamesIt(t *testing.T) {
 	const explain = "explain " + examplesDir + "healthy-node.tar.gz --pod "
-	says(t, explain+"db", exitGood, "Did you mean shop/db-")
-	says(t, explain+"pod/db", exitGood, "Did you mean shop/db-")
+	says(t, explain+"db", exitUndecided, "Did you mean shop/db-")
+	says(t, explain+"pod/db", exitUndecided, "Did you mean shop/db-")
 	_, want, _ := runCkpt(strings.Fields(explain + "db-db97dc67c-4lzzb")...)
 	says(t, explain+"pod/db-db97dc67c-4lzzb", exitGood, want)
 }

@@ -30,7 +30,7 @@ func TestParseErrorsAreMasked(t *testing.T) {
 		{"--containers", `{"containers":[{"labels":{"@":["@"]}}]}`, "not the output of crictl", false},
 		// These name the field as Go 1.26 does. Go 1.27 would add the path in the document, with the keys of any maps.
 		{"--pods", `{"items":[{"metadata":{"ownerReferences":[{"name":["@"]}]}}]}`, "Metadata.OwnerReferences.Name of type", false},
-		{"--fits", pod + "restartPolicy: 1", "Spec.Containers.RestartPolicy cannot be a number", false},
+		{"--fits", pod + "restartPolicy: 1", "spec.containers.restartPolicy cannot be a number", false},
 	} {
 		if err := os.WriteFile(file, []byte(strings.ReplaceAll(tt.document, "@", marker)), 0o600); err != nil {
 			t.Fatal(err)

@@ -234,7 +234,7 @@ func (p foundPod) decode() (*podObject, error) {
 	object := new(podObject)
 	err = oldjson.Unmarshal(text, object)
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return nil, fmt.Errorf("%s cannot be a %s: put it in quotes", typeErr.Field, typeErr.Value)
+		return nil, fmt.Errorf("%s cannot be a %s: put it in quotes", lowerInitials(typeErr.Field), typeErr.Value)
 	}
 	return object, err
 }

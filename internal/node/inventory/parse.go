@@ -13,6 +13,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/quantity"
+	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
 const (
@@ -98,6 +99,29 @@ func (c *containerObject) resizePolicy() ResizePolicy {
 	return ResizeInPlace
 }
 
+// A MalformedError says that a listed pod has a value that does not decode, such as a number in quotes.
+type MalformedError struct{ Err error }
+
+func (e MalformedError) Error() string {
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](e.Err); ok {
+		found, _, _ := strings.Cut(wrong.Value, " ") // without the digits of a number
+		return fmt.Sprintf("%s has the wrong type or size (%s)", lowerInitials(cmp.Or(wrong.Field, "the pod")), found)
+	}
+	return e.Err.Error()
+}
+
+func (e MalformedError) Unwrap() error { return e.Err }
+
+// lowerInitials turns a path of Go fields, such as Spec.NodeName, into the path in a manifest.
+func lowerInitials(path string) string {
+	fields := strings.Split(path, ".")
+	for i, field := range fields {
+		initial := min(1, len(field))
+		fields[i] = strings.ToLower(field[:initial]) + field[initial:]
+	}
+	return strings.Join(fields, ".")
+}
+
 // ParsePod reads one item of "kubectl get pods -o json", with its status.
 func ParsePod(text []byte) (*Spec, error) {
 	if bytes.Count(text, []byte(",")) > maxValues { // a cheap estimate, which bounds the memory for decoding
@@ -105,7 +129,7 @@ func ParsePod(text []byte) (*Spec, error) {
 	}
 	var object podObject
 	if err := json.Unmarshal(text, &object); err != nil {
-		return nil, err
+		return nil, MalformedError{cmp.Or(oldjson.Unmarshal(text, new(podObject)), err)} // the old decoder's error is the same with every Go
 	}
 	spec, err := object.toSpec()
 	if err != nil {

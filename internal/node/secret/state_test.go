@@ -62,7 +62,7 @@ func TestRecordedFilesKeepTheirVerdicts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			masked := StateFile(t.Context(), name, blob)
+			masked := StateFile(t.Context(), name, blob, new(Addresses))
 			if got, want := verdicts(name, masked), verdicts(name, blob); got != want {
 				t.Errorf("%s: %s, want %s", file, got, want)
 			}
@@ -102,11 +102,11 @@ func planted(t testing.TB) map[string][]byte {
 func TestEditKeepsItsDiagnosis(t *testing.T) {
 	for name, blob := range planted(t) {
 		edit := func(b []byte) []byte { return bytes.Replace(b, []byte("pod-1"), []byte("pod-2"), 1) }
-		masked := StateFile(t.Context(), name, blob)
+		masked := StateFile(t.Context(), name, blob, new(Addresses))
 		if !reveals(blob, password) || reveals(masked, password) || name == deviceFile && !reveals(masked, "\x05gpu-7") {
 			t.Errorf("%s became %s", blob, masked)
 		}
-		if got := StateFile(t.Context(), name, edit(blob)); !bytes.Equal(got, edit(masked)) {
+		if got := StateFile(t.Context(), name, edit(blob), new(Addresses)); !bytes.Equal(got, edit(masked)) {
 			t.Errorf("got %s, want %s", got, edit(masked))
 		}
 	}
@@ -125,7 +125,7 @@ func TestDamagedFiles(t *testing.T) {
 		}
 		state := func(b []byte) kubelet.State { return kubelet.Judge(b, kubelet.Options{FileName: name}).State }
 		for _, damaged := range cases {
-			if masked := StateFile(ended(t), name, damaged); reveals(masked, password) || state(masked) != state(damaged) {
+			if masked := StateFile(ended(t), name, damaged, new(Addresses)); reveals(masked, password) || state(masked) != state(damaged) {
 				t.Fatalf("%q (%s) became\n%q (%s)", damaged, state(damaged), masked, state(masked))
 			}
 			for _, x := range kubelet.Diagnose(ended(t), damaged, kubelet.DiagnoseOptions{Options: kubelet.Options{FileName: name}}) {
@@ -178,7 +178,7 @@ func recordedFiles(t *testing.T) map[string][]byte {
 
 func TestRetypedQuotesAreNoSecret(t *testing.T) {
 	const file = `{“policyName”:“static”,“entries”:{“pod-1”:{“app”:“2-3”}},“checksum”:123456}`
-	if got := StateFile(ended(t), "cpu_manager_state", []byte(file)); string(got) != file {
+	if got := StateFile(ended(t), "cpu_manager_state", []byte(file), new(Addresses)); string(got) != file {
 		t.Errorf("got %s, want %s", got, file)
 	}
 }
@@ -191,7 +191,7 @@ func TestNamesThatKubernetesAcceptsStay(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, file := range [][]byte{blob, blob[:len(blob)-1]} {
-			if got := StateFile(t.Context(), deviceFile, file); !bytes.Equal(got, file) {
+			if got := StateFile(t.Context(), deviceFile, file, new(Addresses)); !bytes.Equal(got, file) {
 				t.Errorf("got %s, want %s", got, file)
 			}
 		}
@@ -205,7 +205,7 @@ func TestChecksumVouchesForDeviceIDs(t *testing.T) {
 		t.Fatal(err)
 	}
 	for blob, want := range map[string]bool{string(intact): true, string(intact[:len(intact)-1]): false} {
-		if got := StateFile(t.Context(), deviceFile, []byte(blob)); reveals(got, id) != want {
+		if got := StateFile(t.Context(), deviceFile, []byte(blob), new(Addresses)); reveals(got, id) != want {
 			t.Errorf("%s became %s, want the ID: %t", blob, got, want)
 		}
 	}
@@ -223,7 +223,7 @@ func TestMisnamedFiles(t *testing.T) {
 		{string(pods), false},
 	} {
 		for _, name := range []string{"cpu_manager_state", "memory_manager_state", "dra_manager_state", deviceFile} {
-			masked := StateFile(ended(t), name, []byte(tt.blob))
+			masked := StateFile(ended(t), name, []byte(tt.blob), new(Addresses))
 			if reveals(masked, password) || (tt.maskEverything && (reveals(masked, "pod-1") || reveals(masked, "739201846655"))) {
 				t.Errorf("%s as %s became %s", tt.blob, name, masked)
 			}
@@ -256,7 +256,7 @@ func TestForeignTextInStateFile(t *testing.T) {
 		`{"auths":{"example.com":{"auth":"` + password + `"}}}`,
 		password,
 	} {
-		masked := StateFile(t.Context(), name, []byte(text))
+		masked := StateFile(t.Context(), name, []byte(text), new(Addresses))
 		if reveals(masked, password) || verdicts(name, masked) != verdicts(name, []byte(text)) {
 			t.Errorf("%s became %s, want the same verdict without %s", text, masked, password)
 		}
@@ -275,7 +275,7 @@ func FuzzStateFile(f *testing.F) {
 		at %= uint(len(blob) + 1)
 		marked := slices.Concat(blob[:at], []byte(" "+marker+" "), blob[at:])
 		intact := kubelet.Judge(marked, kubelet.Options{FileName: deviceFile}).State == kubelet.StateOK
-		if masked := StateFile(ended(t), deviceFile, marked); !intact && bytes.Contains(masked, []byte(marker)) {
+		if masked := StateFile(ended(t), deviceFile, marked, new(Addresses)); !intact && bytes.Contains(masked, []byte(marker)) {
 			t.Errorf("%q became %q, want it without the marker", marked, masked)
 		}
 	})
@@ -291,7 +291,7 @@ func TestWordWithEscapedLettersIsMasked(t *testing.T) {
 		`\u003c` + password,
 	} {
 		for _, file := range []string{`{"policyName":"static","token":"` + word + `","checksum":1}`, `{"token":"` + word + `"}`} {
-			masked := StateFile(ended(t), "cpu_manager_state", []byte(file))
+			masked := StateFile(ended(t), "cpu_manager_state", []byte(file), new(Addresses))
 			if reveals(masked, password) || verdicts("cpu_manager_state", masked) != verdicts("cpu_manager_state", []byte(file)) {
 				t.Errorf("%s became %s, want the same verdict without %s", file, masked, password)
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -56,6 +57,38 @@ func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 	}
 	h.writeObserved(p, q)
 	return writePage(w, p)
+}
+
+// CanAnswer reports whether h has what q asks about. It is false if h lacks the pod or the NUMA node, or knows nothing about CPUs.
+func (h Holdings) CanAnswer(q Who) bool {
+	switch {
+	case q.CPU >= 0:
+		return h.cpusKnown
+	case q.NUMA >= 0:
+		return slices.ContainsFunc(h.NUMA, func(n numaHoldings) bool { return n.ID == q.NUMA })
+	}
+	return len(h.podsNamedBy(q)) > 0
+}
+
+// podsNamedBy returns the UIDs of the pods that q asks about, sorted.
+func (h Holdings) podsNamedBy(q Who) (uids []string) {
+	for _, c := range h.Holders {
+		if q.namesPod(c.UID, c.Pod) {
+			uids = append(uids, c.UID)
+		}
+	}
+	if h.observed != nil { // the node also knows the pods that have no entry in the state files
+		snap := h.observed.Snapshot
+		for uid, pod := range snap.Pods {
+			if q.namesPod(uid, pod.String()) {
+				uids = append(uids, uid)
+			}
+		}
+		if snap.Running != nil && slices.ContainsFunc(snap.Running.AllPods(), func(p running.Pod) bool { return p.UID == q.Pod }) {
+			uids = append(uids, q.Pod)
+		}
+	}
+	return sorted.Unique(uids)
 }
 
 // hasCPUDriver reports whether a DRA driver assigns CPUs, according to the node or else to the files that were read.
@@ -207,7 +240,7 @@ func (h Holdings) writePod(p *page.Page, q Who) {
 			selected.Holders = append(selected.Holders, c)
 		}
 	}
-	notes := h.notesOnPod(q, selected.Holders)
+	notes := h.notesOnPod(q)
 	for _, note := range notes {
 		p.Prose(note)
 	}
@@ -218,27 +251,19 @@ func (h Holdings) writePod(p *page.Page, q Who) {
 }
 
 // notesOnPod returns sentences about the pods that q asks about: why a container has only shared CPUs or memory, that a
-// pod's CPUs are not certain, or that there is no such pod. holders are the entries of those pods in the state files.
-func (h Holdings) notesOnPod(q Who, holders []*assignee) (notes []string) {
+// pod's CPUs are not certain, or that there is no such pod.
+func (h Holdings) notesOnPod(q Who) (notes []string) {
+	uids := h.podsNamedBy(q)
 	if h.observed == nil { // only state files were read, not the whole node
-		if len(holders) == 0 {
+		if len(uids) == 0 {
 			return []string{"No pod " + q.Pod + " was found. Most state files name pods only by UID." + h.suggestPods(q.podWithoutKind())}
 		}
 		return nil
 	}
-	uids := map[string]bool{}
-	for _, c := range holders {
-		uids[c.UID] = true
-	}
-	for uid, pod := range h.observed.Snapshot.Pods { // the node also knows the pods that have no entry in the state files
-		if q.namesPod(uid, pod.String()) {
-			uids[uid] = true
-		}
-	}
 	if len(uids) == 0 {
 		return []string{"No pod " + q.Pod + " was found in the state files or the pod logs." + h.suggestPods(q.podWithoutKind())}
 	}
-	for _, uid := range sorted.Keys(uids) {
+	for _, uid := range uids {
 		notes = append(notes, h.observed.WhyShared(uid)...)
 	}
 	return notes
