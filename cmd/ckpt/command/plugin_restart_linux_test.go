@@ -203,6 +203,7 @@ func TestListOfPodsThatShowsADeviceEndsInOtherSteps(t *testing.T) {
 	delete(n.Others, gpuSocket)
 	n.useRelease132()
 	n.damageDeviceFile("empty")
+	wantVerify(t, n.write(false)[1], exitBad, "Otherwise it advises other steps")
 	flags := n.write(true)
 	says(t, "fix --yes "+strings.Join(flags, " "), exitBad, "kubectl cordon")
 	if slices.ContainsFunc(advisedActions(t, flags...), func(a assess.Action) bool { return a.Kind == assess.RunFix }) {

@@ -123,8 +123,9 @@ func (ch badFileCheck) candidates(p problem.Problem) []candidate {
 	case ch.lacksPodLevelGate(p):
 		return append([]candidate{changing(ch.edit.enableGates(kubelet.GatePodLevelResourceManagers)...)}, ch.standardCandidates(p)...)
 	case p.File == startup.DeviceCheckpoint && ch.specsMayShowNoDevices() && !ch.fixesWithoutLoss(p):
-		// That command advises other steps if the list has a pod that requests a device.
-		return []candidate{{actions: []Action{ch.fixAction(p).withPodList()}, untested: true}}
+		fix := candidate{actions: []Action{ch.fixAction(p).withPodList()}, untested: true}
+		return []candidate{fix.noting("ckpt fix replaces " + p.File + " if the list shows that no pod requests a device. " +
+			"Otherwise it advises other steps")}
 	}
 	return ch.standardCandidates(p)
 }
