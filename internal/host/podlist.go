@@ -289,7 +289,8 @@ func (p *podParser) addPod(text []byte) error {
 	var specErr error
 	if !p.list.specsDropped {
 		var spec *inventory.Spec
-		if spec, specErr = inventory.ParsePod(text); specErr == nil {
+		spec, specErr = inventory.ParsePod(text)
+		if specErr == nil {
 			p.addSpec(spec)
 			return p.addName(spec.UID, node.Pod{Namespace: spec.Namespace, Name: spec.Name})
 		}

@@ -47,7 +47,7 @@ var uncheckedRejection = Topic{Title: "A pod is rejected for another reason", Ef
 	unchecked("unknown-reason", "UnknownReason", internalError, "GeneralPredicates failed due to unknown reason"),
 	{
 		ID:    "other-rejection",
-		Texts: []Text{"Pod was rejected: {error}", `"Pod admission denied" {} reason="{error}`},
+		Texts: []Text{"Pod was rejected: {error}", "Pod admission denied {} reason={error}"},
 		Says:  notChecked + " the reason: {error}",
 		Cause: "possibly the reason comes from a newer or a patched kubelet",
 		Rank:  Fallback,
