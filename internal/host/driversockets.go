@@ -25,7 +25,7 @@ func registryDir(snap *node.Snapshot) string { return path.Join(snap.Dir, "plugi
 // driverSockets returns the state of each DRA driver's socket. It leaves out the drivers for which that is unknown. If the
 // kubelet's plugin registry cannot be listed, it is unknown for all drivers, because any of them may have a socket there.
 func (r driverReader) driverSockets(ctx context.Context, drivers []string) map[string]dradriver.Socket {
-	registry, err := r.files.socketsIn(registryDir(r.snap))
+	registry, err := r.files.socketsInRegistry(registryDir(r.snap))
 	if err != nil {
 		return nil
 	}
@@ -109,11 +109,11 @@ func (r driverReader) unwatchedDrivers() (drivers []string) {
 	if r.snap.Dir == node.StateDir {
 		return nil
 	}
-	watched, err := r.files.socketsIn(registryDir(r.snap))
+	watched, err := r.files.socketsInRegistry(registryDir(r.snap))
 	if err != nil { // any driver may then have a socket in the registry that the kubelet watches
 		return nil
 	}
-	unwatched, _ := r.files.socketsIn(node.StateDir + "/plugins_registry")
+	unwatched, _ := r.files.socketsInRegistry(node.StateDir + "/plugins_registry")
 	for _, plugin := range r.files.listDir(node.StateDir + "/plugins") {
 		if !r.hasDRASocket(path.Join(node.StateDir, "plugins", plugin)) {
 			continue

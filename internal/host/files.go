@@ -88,6 +88,30 @@ func (f nodeFiles) socketsIn(dir string) (sockets []string, err error) {
 	return sockets, err
 }
 
+// withSubdirs returns a directory of the node and all visible directories below it. It follows no links.
+func (f nodeFiles) withSubdirs(dir string) []string {
+	dirs := []string{dir}
+	entries, _ := f.root.Entries(f.pathInRoot(dir)) // a caller that lists dir gets the same error
+	for _, e := range entries {
+		if e.Dir && !isHidden(e.Name) {
+			dirs = append(dirs, f.withSubdirs(path.Join(dir, e.Name))...)
+		}
+	}
+	return dirs
+}
+
+// socketsInRegistry returns the paths of the sockets in a registry of plugins. The kubelet watches its subdirectories too.
+func (f nodeFiles) socketsInRegistry(registry string) (all []string, err error) {
+	for _, dir := range f.withSubdirs(registry) {
+		sockets, err := f.socketsIn(dir)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, sockets...)
+	}
+	return all, nil
+}
+
 // probe connects to a socket of the node, and hangs up. It returns nil if something listens there.
 func (f nodeFiles) probe(socket string) error {
 	resolved, err := f.resolve(socket)

@@ -45,7 +45,11 @@ func (f pluginFinder) askRegistry(ctx context.Context) (devicePlugin string, sil
 	ctx, cancel := context.WithTimeout(ctx, registrationTimeout)
 	defer cancel()
 	drivers := f.files.listDir(path.Join(f.snap.Dir, "plugins"))
-	for _, socket := range slices.Concat(f.listSockets(registryDir(f.snap))) {
+	var sockets []string
+	for _, dir := range f.files.withSubdirs(registryDir(f.snap)) { // the kubelet watches them all
+		sockets = append(sockets, slices.Concat(f.listSockets(dir))...)
+	}
+	for _, socket := range sockets {
 		// Storage and DRA drivers have a directory in plugins. Most nodes have some, and need not wait for their answers.
 		if slices.ContainsFunc(drivers, func(driver string) bool { return isNamedAfter(socket, driver) }) {
 			continue

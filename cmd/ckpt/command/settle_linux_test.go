@@ -135,7 +135,7 @@ func setRunning(t *testing.T, root, uid string, runs bool) {
 	setContent(t, filepath.Dir(scopes[0])+"/cgroup.events", events)
 }
 
-// The kubelet drops a pod that is deleted by force from the CPU file first, and then from allocated_pods_state.
+// The kubelet drops a pod that is deleted by force from the CPU file first, and then from the allocation files.
 func TestCheckWaitsForAPodThatIsDeletedByForce(t *testing.T) {
 	for delay, want := range effort.FewOf(1, map[time.Duration]exitCode{1200 * time.Millisecond: exitGood, time.Hour: exitBad}) {
 		for _, args := range [][]string{nil, {namedCPUFile}, {"-o", "json", namedCPUFile}} {
@@ -144,6 +144,24 @@ func TestCheckWaitsForAPodThatIsDeletedByForce(t *testing.T) {
 			if code != want || waited == 0 || waited > System().settleTime {
 				t.Errorf("%q: exit code %d after %v, want %d after one wait:\n%s", args, code, waited, want, said)
 			}
+		}
+	}
+}
+
+// While only actuated_pods_state lists the pod, the other files may be older copies.
+func TestCheckWaitsUntilAnUnlistedPodIsKnownToBeDeleted(t *testing.T) {
+	for delay, want := range map[time.Duration]exitCode{1200 * time.Millisecond: exitGood, time.Hour: exitUndecided} {
+		n := newPodNode(t, podNeeds{pinned: true})
+		n.kubeletRuns = true
+		n.forgetDB(fakenode.CPUFile)
+		n.forgetDB(fakenode.AllocatedFile)
+		flags := n.write(false)
+		n.forgetDB(fakenode.ActuatedFile)
+		lastWrite := func() {
+			setContent(t, flags[1]+"/var/lib/kubelet/"+fakenode.ActuatedFile, string(n.Files[fakenode.ActuatedFile]))
+		}
+		if code, said, waited := verifyDuring(t, delay, lastWrite, flags); code != want || waited == 0 {
+			t.Errorf("exit code %d after %v, want %d after a wait:\n%s", code, waited, want, said)
 		}
 	}
 }
@@ -176,9 +194,11 @@ func nodeWithPodDeletedByForce(t *testing.T) (flags []string, secondWrite func()
 	n.kubeletRuns = true
 	n.forgetDB(fakenode.CPUFile)
 	flags = n.write(false)
-	n.forgetDB(fakenode.AllocatedFile)
 	return flags, func() {
-		setContent(t, flags[1]+"/var/lib/kubelet/"+fakenode.AllocatedFile, string(n.Files[fakenode.AllocatedFile]))
+		for _, file := range []string{fakenode.AllocatedFile, fakenode.ActuatedFile} {
+			n.forgetDB(file)
+			setContent(t, flags[1]+"/var/lib/kubelet/"+file, string(n.Files[file]))
+		}
 	}
 }
 

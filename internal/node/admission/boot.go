@@ -3,7 +3,6 @@ package admission
 import (
 	"slices"
 
-	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -17,16 +16,11 @@ import (
 // The doubt ends as soon as any pod from the API server has started since the boot, and the result is then nil. By that
 // time the kubelet has received all its pods, and has decided which of them to admit.
 func (k *Kubelet) DoubtsAfterBoot(in *startup.Input, outcome *Outcome) (doubts []UnknownOutcome) {
-	if in.Running == nil || len(in.Running.Waiting) == 0 {
-		return nil
-	}
-	pods := in.Inventory().Pods
-	isStartedAPIPod := func(p *inventory.Pod) bool { return p.Observed != nil && !p.IsStatic() }
-	if slices.ContainsFunc(pods, isStartedAPIPod) {
+	if in.Running == nil || len(in.Running.Waiting) == 0 || in.Inventory().HasStartedAPIPod() {
 		return nil
 	}
 	const why = "it has not started since the boot, and its requests are not recorded on the node"
-	for _, p := range pods {
+	for _, p := range in.Inventory().Pods {
 		isListed := slices.ContainsFunc(outcome.Unknown, func(u UnknownOutcome) bool { return u.Pod == p.UID })
 		if p.AwaitsStart && p.IsUnrecorded() && !isListed {
 			doubts = append(doubts, UnknownOutcome{Pod: p.UID, Why: why, AfterBoot: true})

@@ -130,7 +130,31 @@ func newWaitingFinder(in *startup.Input) *waitingFinder {
 		f.hasMemoryFile = true
 		f.memoryEntries = st.Entries
 	}
+	if f.isAnyFileLost() && f.readsUnstartedAsZero {
+		intact.Running = in.Running.WithWaiting(neverStartedPods(&intact))
+	}
 	return f
+}
+
+func (f *waitingFinder) isAnyFileLost() bool {
+	return (f.staticCPUs && !f.hasCPUFile) || (f.staticMemory && !f.hasMemoryFile)
+}
+
+// neverStartedPods returns the pods that look as if they were gone, but may be waiting for the network. The kubelet has admitted
+// them, and actuated_pods_state has no container of theirs.
+//
+// A deleted pod can look the same on a healthy node, so this sign only serves to rebuild a lost file. An entry for a deleted pod
+// stays just until the kubelet has reached the API server.
+func neverStartedPods(in *startup.Input) (uids []string) {
+	if in.Specs.Listed || in.IntactContent(startup.ActuatedPods) == nil {
+		return nil
+	}
+	for _, p := range in.Inventory().Pods {
+		if p.Presence == inventory.Gone && p.IsAllocated() && p.Actuated.ContainerResources == nil && !p.IsStatic() {
+			uids = append(uids, p.UID)
+		}
+	}
+	return uids
 }
 
 // dependsOnStoredEntries reports whether the next kubelet must find the pod's entries in the CPU and memory state
@@ -298,7 +322,7 @@ func (f *waitingFinder) mustBeListed(p *inventory.Pod) bool {
 	}
 	// The pod's entries may have been in a file that is lost, so their absence is no sign that the pod was skipped. The pod
 	// will get entries when that file is rebuilt.
-	if isAnyFileLost := (f.staticCPUs && !f.hasCPUFile) || (f.staticMemory && !f.hasMemoryFile); isAnyFileLost {
+	if f.isAnyFileLost() {
 		return true
 	}
 	mayHaveHiddenPodLevel := f.podLevelGate && !f.recordsPodLevel && p.Spec == nil
@@ -306,14 +330,15 @@ func (f *waitingFinder) mustBeListed(p *inventory.Pod) bool {
 	return !mayBeSkipped
 }
 
-// showsUnlistedContainers reports whether a pod seems to have more containers than are known. There are two signs:
+// showsUnlistedContainers reports whether a pod seems to have more containers than are known. There are three signs:
 //   - No known container runs or waits to restart, so the pod is probably about to start another one.
+//   - The pod's cgroup was made for more than the known containers.
 //   - The CPU weight of the pod's cgroup stands for a larger CPU request than the known containers have together.
 func (f *waitingFinder) showsUnlistedContainers(p *inventory.Pod) bool {
 	if p.Observed.Unknown != "" { // the containers could not be read, which is reported separately
 		return false
 	}
-	if !slices.ContainsFunc(p.Containers, isActive) {
+	if !slices.ContainsFunc(p.Containers, isActive) || f.mayAssignToUnseen(p) {
 		return true
 	}
 	var knownMilliCPU int64
@@ -337,6 +362,11 @@ func (f *waitingFinder) showsUnlistedContainers(p *inventory.Pod) bool {
 	noneRequestsWholeCPUs := knownMilliCPU == 0
 	mayHaveMoreCPUs := weightAllowsAnotherCPU || (weightUnknown && noneRequestsWholeCPUs)
 	return mayHaveMoreCPUs && !f.hasCPUFile && !f.strandedCPUs().IsEmpty()
+}
+
+// mayAssignToUnseen reports whether a pod seems to have unknown containers, to which a static policy may assign CPUs or memory.
+func (s settings) mayAssignToUnseen(p *inventory.Pod) bool {
+	return p.OutgrowsContainers() && (s.staticMemory || (s.staticCPUs && p.Observed.MaxMilliCPU >= 1000))
 }
 
 // strandedCPUs returns the CPUs that are outside the shared pool, although no known container has them.

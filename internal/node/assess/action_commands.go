@@ -38,9 +38,6 @@ func (cmd commands) fix(p place, args string) Action {
 	return ckptCommand{Scenario: cmd.Scenario, place: p, verb: "fix", args: args}.step()
 }
 
-// hasPodList reports whether a list of pods was given, to this command or to ckpt collect.
-func hasPodList(n *node.Snapshot) bool { return n.Specs.Listed || n.Specs.ListFault != "" }
-
 // questionFlags returns the user's --kubelet, --strict and --set, each with a space before it.
 func (cmd commands) questionFlags() (flags string) {
 	var versions []string

@@ -16,16 +16,41 @@ func (ch checker) recreateWithLostDevices(p problem.Problem) []Action {
 	cordon.when, cordon.isCordon = draining, true // it has to come before the kubelet starts
 	cordon.note = "the cordon keeps new pods from getting a device that is still in use. " +
 		"It does not hold back pods that tolerate a cordon, as those of DaemonSets do; keep such pods off the node if they request devices"
+	uncordon := uncordonAction(nodeName)
 	var steps []Action
 	switch {
 	case ch.knowsDeviceUsers(p):
-		steps = ch.evict.endUnderCordon(filter(p.Pods, ch.mayRun))
+		var suspects []startup.Holder
+		suspects, uncordon.note = ch.podsWithSuspectDevices(p)
+		steps = ch.evict.endUnderCordon(slices.Concat(filter(p.Pods, ch.mayRun), suspects))
 	case ch.neverGetsGoodAnswer(): // a later check could not name the pods either
 		steps = ch.endAllDeviceUsers()
 	default:
 		steps = []Action{ch.askForDeviceUsers()}
 	}
-	return slices.Concat([]Action{cordon}, steps, []Action{uncordonAction(nodeName)})
+	return slices.Concat([]Action{cordon}, steps, []Action{uncordon})
+}
+
+// podsWithSuspectDevices returns the pods whose entries in the device file may be wrong, because they wait for a resize while the
+// file lacks the pods of p. The kubelet admits such a pod again at each attempt to resize it, and then records free devices for a
+// container whose entry it has lost. The note explains that, and covers the pods whose specs are not known.
+func (ch checker) podsWithSuspectDevices(p problem.Problem) (pods []startup.Holder, note string) {
+	in := ch.startInput()
+	if !isOneOf(p, finding.EntryMissing) || !in.RecordsAllocations() {
+		return nil, ""
+	}
+	const why = "the kubelet may have recorded the wrong devices for a pod that waits for a resize"
+	listed, _ := in.Holders(startup.DeviceCheckpoint)
+	isListed := func(h startup.Holder) bool { return problem.HasPod(listed, h.Pod) && !problem.HasPod(p.Pods, h.Pod) }
+	suspects := filter(in.PodsAwaitingResize(), isListed)
+	pods = filter(suspects, func(h startup.Holder) bool { return ch.pods().Pod(h.Pod).Spec != nil })
+	switch {
+	case len(pods) < len(suspects):
+		note = why + ". Before you uncordon the node, also recreate each pod with devices that has the condition PodResizePending"
+	case len(pods) > 0:
+		note = why + ", so the steps include " + namedPods(ch.Node, pods)
+	}
+	return pods, note
 }
 
 // knowsDeviceUsers reports whether the pods of p are exactly those that have to be recreated. That takes an intact device

@@ -202,10 +202,14 @@ func (r *Result) SparesRunningPods() bool {
 	return !lacksEvidence && !r.Main.Stops && r.mainChecker().evidence().sparesRunningPods()
 }
 
-// DoubtsOnlyPendingPods reports whether the outcome is not good only because pods that do not run yet may be rejected.
+// DoubtsOnlyPendingPods reports whether the outcome is not good only because pods may be rejected when they return after a boot.
+// Once a pod from the API server has started, the kubelet has admitted them all, so a rejection would be a new loss.
 func (r *Result) DoubtsOnlyPendingPods() bool {
+	if r.Outcome == Good || r.Snapshot.Inventory().HasStartedAPIPod() {
+		return false
+	}
 	isCertain := func(p problem.Problem) bool { return !p.Uncertain }
-	return r.Outcome != Good && r.SparesRunningPods() && !slices.ContainsFunc(decisiveProblems(r.Main.found), isCertain)
+	return r.SparesRunningPods() && !slices.ContainsFunc(decisiveProblems(r.Main.found), isCertain)
 }
 
 // StepAfterStart returns how to find out what has become of the pods that [Result.DoubtsOnlyPendingPods] is about.

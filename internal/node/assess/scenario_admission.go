@@ -3,6 +3,7 @@ package assess
 import (
 	"reflect"
 
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -23,11 +24,20 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 			out.Unknown = append(out.Unknown, admission.UnknownOutcome{Why: why, OfRequests: true})
 		}
 		out.Unknown = append(out.Unknown, simulated.DoubtsAfterBoot(&in, &out)...)
+		if !hasPodList(s.Node) { // a pod that a given list lacks has been deleted
+			for _, uid := range in.PodsDroppedOrLost() {
+				const why = "it runs, but the state files do not list it; either it was just deleted by force, or the files are out of date"
+				out.Unknown = append(out.Unknown, admission.UnknownOutcome{Pod: uid, Why: why})
+			}
+		}
 		s.cache.routineRisks = s.takeRoutineRisks(&out)
 	}
 	s.cache.admission = &out
 	return &out
 }
+
+// hasPodList reports whether a list of pods was given, to this command or to ckpt collect.
+func hasPodList(n *node.Snapshot) bool { return n.Specs.Listed || n.Specs.ListFault != "" }
 
 // doubtAboutRequests returns the reason why the simulated kubelet k may reject pods for resource requests that ckpt
 // cannot see, or "" if there is no such doubt. That the pods run now proves only that they fit the kubelet which

@@ -13,6 +13,9 @@ func (s *Scenario) isPassingRejection(uid string, r *admission.Rejection) bool {
 	if pod == nil {
 		return false
 	}
+	if in := s.startInput(); slices.Contains(in.PodsDroppedOrLost(), uid) { // if it was deleted by force, it ends soon
+		return true
+	}
 	return slices.ContainsFunc(pod.Containers, func(c inventory.Container) bool {
 		if r.NeedsLatePlugin() {
 			return c.Name == r.Container && (s.isBrieflyStopped(pod, c) || s.mayCrashAgain(c))

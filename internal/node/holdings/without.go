@@ -24,6 +24,16 @@ func (o *Observed) Without(isStopped func(uid string) bool) *Observed {
 	return &after
 }
 
+// WithWaiting returns o with more pods that may yet start. It does not change o.
+func (o *Observed) WithWaiting(uids []string) *Observed {
+	if len(uids) == 0 {
+		return o
+	}
+	after := *o
+	after.Waiting = slices.Concat(o.Waiting, uids)
+	return &after
+}
+
 // WithoutKubelet returns a copy of o that shows the node after its kubelet has been stopped.
 func (o *Observed) WithoutKubelet() *Observed {
 	after := *o

@@ -36,6 +36,11 @@ func (inv *Inventory) Pod(uid string) *Pod {
 	return inv.Pods[i]
 }
 
+// HasStartedAPIPod reports whether a pod from the API server has a cgroup. The kubelet has then received its pods since the boot.
+func (inv *Inventory) HasStartedAPIPod() bool {
+	return slices.ContainsFunc(inv.Pods, func(p *Pod) bool { return p.Observed != nil && !p.IsStatic() })
+}
+
 // Presence says whether a starting kubelet admits a pod.
 type Presence int
 

@@ -98,6 +98,28 @@ func (p *Pod) MustRunInTurn() bool {
 	return inRange && together > p.Observed.MaxMilliCPU
 }
 
+// OutgrowsContainers reports whether the cgroup of a Guaranteed pod was made for more than its known containers. The pod then
+// has containers that wait for an init container, or overhead from a RuntimeClass. There are two signs:
+//   - The pod's memory limit exceeds the sum of its containers' limits.
+//   - The pod's CPU weight stands for whole CPUs, and its only container requests a fraction.
+func (p *Pod) OutgrowsContainers() bool {
+	if !p.InGuaranteedCgroup || p.Observed.Unknown != "" || len(p.Containers) == 0 {
+		return false
+	}
+	var knownMemory int64
+	for _, c := range p.Containers {
+		limit := ClampAmount(c.Observed.Memory["memory"])
+		if limit == 0 { // the size of this container is not known, so it may account for the rest
+			return false
+		}
+		knownMemory = min(knownMemory+limit, MaxAmount)
+	}
+	wholeMilliCPU := p.Observed.MaxMilliCPU / 1000 * 1000
+	podHasWholeCPUs := wholeMilliCPU > 0 && wholeMilliCPU >= p.Observed.MinMilliCPU
+	onlyContainerHasFraction := len(p.Containers) == 1 && p.Containers[0].Observed.Asked == 0
+	return ClampAmount(p.Observed.Memory) > knownMemory || (podHasWholeCPUs && onlyContainerHasFraction)
+}
+
 // IsUnstarted reports whether a container has not started, or does not run for an unknown reason.
 func (c Container) IsUnstarted() bool { return c.State == NotStarted || c.State == NotRunning }
 

@@ -278,7 +278,7 @@ func (f *finder) podsLosingState(
 func (f *finder) runningPodsWith(matches func(startup.Assignment) bool) (pods []startup.Holder) {
 	if inferred := f.input.InferAssignments(); inferred != nil {
 		for _, c := range inferred.Assignments {
-			if c.Runs && !c.InFlux && matches(c) {
+			if c.Runs && !f.input.MayBeInFlux(c) && matches(c) {
 				pods = addPod(pods, c.Pod)
 			}
 		}

@@ -41,6 +41,16 @@ func (in *Input) IntactAllocatedState() *kubelet.AllocatedState {
 	return st
 }
 
+// SizesInPodStatusFile returns the resources with which a kubelet up to 1.32 admits pods while in-place resize is on, by UID.
+// It returns nil for other kubelets. The input must select exactly one release.
+func (in *Input) SizesInPodStatusFile() map[string]kubelet.PodResources {
+	st, _ := in.IntactContent(PodStatusManager).(*kubelet.AllocatedState)
+	if st == nil || !usesFile(in.Releases[0], PodStatusManager) || !in.RecordsAllocations() {
+		return nil
+	}
+	return st.ByPod()
+}
+
 // DeviceState returns the decoded content of the device manager's checkpoint, even if its checksum is wrong. It returns
 // nil if the file is missing or cannot be decoded.
 func (in *Input) DeviceState() *kubelet.DeviceState {

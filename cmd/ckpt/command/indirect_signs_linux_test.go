@@ -1,0 +1,99 @@
+package command
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// On this real node, a pod runs a small init container. The static CPU policy rejected the pod for its app container.
+func TestCgroupShowsAContainerThatHasNotStarted(t *testing.T) {
+	const trial = "../../../testdata/trials/270151-048-1"
+	root := unpackNode(t, trial+"/fix.tar.gz")
+	says(t, "fix --yes --root "+root, exitBad, "Nothing was changed", "node-8/slow-init-1b may be stopped or rejected")
+
+	// Without the CPU file, the kubelet starts and rejects the pod too.
+	o := trialOperator(t, trial, false)
+	delete(o.Files, fakenode.CPUFile)
+	o.inTree(false, func(dir string) {
+		says(t, "verify --root "+dir, exitUndecided, "node-8/slow-init-1b", "containers that have not started yet")
+	})
+}
+
+// On this real node, older copies of the CPU file and of allocated_pods_state were put back a second before the check.
+func TestOlderFilesUnderARunningKubelet(t *testing.T) {
+	const trial = "../../../testdata/trials/1232-096-3"
+	const pod = "node-8/slow-init-3d-7d44b858b9-n5nkf"
+	says(t, "verify "+trial+"/node.tar.gz", exitUndecided, pod, "--pods -")
+	says(t, "verify "+trial+"/node.tar.gz --pods "+trial+"/pods.json", exitBad, pod+" have exclusive CPUs that cpu_manager_state does not list")
+}
+
+// On this real node, the kubelet lost its device file, and then recorded another device for a pod that waited for a resize.
+func TestPodThatWaitsForAResizeIsRecreatedWithTheUnlistedPods(t *testing.T) {
+	const trial = "../../../testdata/wrong-answers/210102-017-2"
+	saysInOrder(t, "verify "+trial+"/node.tar.gz --pods "+trial+"/pods.json", "kubectl cordon", "delete node-1/deferred-2c", "kubectl uncordon")
+	says(t, "verify "+trial+"/node.tar.gz", exitBad, "PodResizePending")
+}
+
+func TestOlderKubeletAdmitsAPodAtItsRecordedSize(t *testing.T) {
+	for _, release := range []string{"1.31", "1.32"} {
+		for _, c := range []struct {
+			title, recorded, desired string
+			gateOn                   bool
+			want                     int
+		}{
+			{"waits to grow", "100m", "20", true, exitGood},
+			{"waits to shrink", "20", "100m", true, exitBad},
+			{"the kubelet ignores the file", "20", "100m", false, exitGood},
+		} {
+			t.Run(release+" "+c.title, func(t *testing.T) {
+				n := newPodNode(t, podNeeds{})
+				n.Release = release
+				n.Config["featureGates"] = map[string]bool{"InPlacePodVerticalScaling": c.gateOn}
+				states := n.statesWith(n.pods())
+				n.Files = map[string][]byte{}
+				for _, file := range []string{fakenode.CPUFile, fakenode.MemoryFile, fakenode.DeviceFile} {
+					n.Encode(file, states[file])
+				}
+				var recorded kubelet.Requirements
+				if err := json.Unmarshal([]byte(`{"requests": {"cpu": "`+c.recorded+`"}}`), &recorded); err != nil {
+					t.Fatal(err)
+				}
+				state := &kubelet.AllocatedState{Containers: map[string]map[string]kubelet.Requirements{dbUID: {"app": recorded}}}
+				if release == "1.31" {
+					state = &kubelet.AllocatedState{Lists: map[string]map[string]kubelet.ResourceList{dbUID: {"app": recorded.Requests}}}
+				}
+				n.Encode("pod_status_manager_state", state)
+				flags := n.write(true)
+				list := flags[len(flags)-1] // prod/db comes first, and its spec comes before its status
+				setContent(t, list, strings.Replace(string(readAll(t, openFile(t, list))), `"100m"`, `"`+c.desired+`"`, 1))
+				says(t, "verify "+strings.Join(flags, " "), c.want)
+			})
+		}
+	}
+}
+
+func TestPluginsInASubdirectoryOfTheRegistry(t *testing.T) {
+	const socket = "/var/lib/kubelet/plugins_registry/vendor/v1/a.sock"
+
+	n := newPodNode(t, podNeeds{extended: oneGPU})
+	n.kubeletRuns = true
+	delete(n.Others, gpuSocket)
+	n.Others["var/lib/kubelet/device-plugins/"] = ""
+	delete(n.Files, fakenode.DeviceFile)
+	n.Others["var/lib/kubelet/plugins_registry/vendor/v1/"] = ""
+	root := n.write(false)[1]
+	serveGRPC(t, root+socket, protoField(1, []byte("DevicePlugin")))
+	says(t, "verify --root "+root, exitBad, "kubelet_internal_checkpoint is missing")
+
+	n = newPodNode(t, podNeeds{claim: true})
+	n.Others["var/lib/kubelet/plugins_registry/vendor/v1/"] = ""
+	root = n.write(false)[1]
+	listenAsKubelet(t, root+"/var/lib/kubelet")
+	says(t, "verify --strict --root "+root, exitBad, "accel.example.com")
+	serveGRPC(t, root+socket, append(protoField(1, []byte("DRAPlugin")), protoField(2, []byte("accel.example.com"))...))
+	says(t, "verify --strict --root "+root, exitGood)
+}
