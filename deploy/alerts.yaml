@@ -10,8 +10,7 @@ spec:
   - name: ckpt
     rules:
     - alert: KubeletWillNotStart
-      # An older ckpt has no ckpt_kubelet_start_fails. Each of its bad answers stays critical.
-      expr: ckpt_kubelet_good{current="true"} == 0 unless ckpt_kubelet_start_fails == 0
+      expr: ckpt_kubelet_start_fails{current="true"} == 1
       for: 10m
       labels: {severity: critical}
       annotations:
@@ -43,11 +42,11 @@ spec:
         description: Run "sudo ckpt verify" on the node to list the containers.
     - alert: KubeletStateUnknown
       # Fires if the metrics file is stale, if a node has no answer although other nodes of its job have the file,
-      # or if no node has the file.
+      # or if no node has the file. Devices that cannot be checked do not count, because the DaemonSet has no list of pods.
       expr: >-
         time() - node_textfile_mtime_seconds{file=~"(.*/)?ckpt.prom"} > 900
         or (node_textfile_scrape_error and on (job) node_textfile_mtime_seconds{file=~"(.*/)?ckpt.prom"}
-        unless on (instance) ckpt_kubelet_good{current="true"})
+        unless on (instance) (ckpt_kubelet_good{current="true"} or ckpt_kubelet_devices_unchecked{current="true"}))
         or absent(node_textfile_mtime_seconds{file=~"(.*/)?ckpt.prom"})
       for: 45m
       labels: {severity: warning}

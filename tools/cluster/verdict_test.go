@@ -14,7 +14,6 @@ func TestRecordedWrongAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]struct{ alone, withPods class }{
-		"270141-121-1": {falseAllClear, lossy},  // pods are rejected after exit code 0, in an answer that mentions --pods
 		"210102-017-2": {harmfulFix, otherPlan}, // without --pods, no step names the pod whose device a new pod gets
 	} {
 		dir := filepath.Join("../testdata/wrong-answers", name)

@@ -10,6 +10,7 @@
 package preflight
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/setup"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -31,6 +33,9 @@ type Options struct {
 	// Settings change the configuration, as ckpt verify --set does: "reservedSystemCPUs=0-3".
 	// Each replaces the effective value, even one that a flag or a drop-in sets on the node.
 	Settings []string
+	// Pods is a list of pods in JSON or YAML, as for ckpt verify --pods: a marshalled PodList, or the output of kubectl get pods.
+	// It may have the pods of other nodes too. Up to kubelet 1.32, the outcome for a node with a device plugin is unknown without it.
+	Pods []byte
 }
 
 // Releases returns the kubelet releases that Verify can answer for, the oldest first.
@@ -71,6 +76,10 @@ func verify(ctx context.Context, path string, o Options) (Result, error) {
 		return Result{}, err
 	}
 	w.Settings = o.Settings
+	if o.Pods != nil {
+		w.Pods = "-" // so that a suggested command gets the pods from kubectl
+		w.Pipes = input.Pipes{w.Pods: input.NewPipe(bytes.NewReader(o.Pods))}
+	}
 	if known {
 		w.Releases, w.Versions = []string{release}, []string{o.Release}
 	}

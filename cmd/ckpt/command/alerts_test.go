@@ -20,7 +20,6 @@ import (
 type alertCase struct {
 	title  string
 	change func(*fakenode.Node)
-	omits  string            // a metric that the node does not report
 	firing map[string]string // the severity of each alert
 }
 
@@ -32,6 +31,12 @@ func TestAlerts(t *testing.T) {
 	}
 	loseDevices := func(n *fakenode.Node) { n.Files[fakenode.DeviceFile] = n.Files[fakenode.DeviceFile][:900] }
 	useRemovedGate := func(n *fakenode.Node) { n.Config["featureGates"] = fakenode.GatesOn("SidecarContainers") }
+	hideRequests := func(n *fakenode.Node) { // as up to 1.32, no file says which pods have requested devices
+		n.StartContainers()
+		n.Encode(fakenode.DeviceFile, &kubelet.DeviceState{RegisteredDevices: map[string][]string{"example.com/gpu": {"gpu-0"}}})
+		delete(n.Files, fakenode.AllocatedFile)
+		delete(n.Files, fakenode.ActuatedFile)
+	}
 	willNotStart := map[string]string{"KubeletWillNotStart": "critical"}
 	cases := []alertCase{
 		{title: "healthy", change: func(*fakenode.Node) {}},
@@ -45,7 +50,6 @@ func TestAlerts(t *testing.T) {
 			loseDevices(n)
 			fakenode.EditCPUNumber(n)
 		}},
-		{title: "corrupt file and an older ckpt", change: fakenode.EditCPUNumber, omits: "ckpt_kubelet_start_fails", firing: willNotStart},
 		{title: "removed gate", change: useRemovedGate, firing: map[string]string{"KubeletUpgradeWillFail": "warning"}},
 		{title: "lost devices and a removed gate", change: func(n *fakenode.Node) {
 			loseDevices(n)
@@ -59,6 +63,11 @@ func TestAlerts(t *testing.T) {
 			n.StartContainers()
 			n.EditCPUState(func(st *kubelet.CPUState) { st.Entries, st.DefaultCPUSet = nil, "0-15" })
 		}, firing: map[string]string{"KubeletRestartWillHarmPods": "warning", "KubeletAssignmentMismatch": "warning"}},
+		{title: "devices that cannot be checked", change: hideRequests},
+		{title: "devices that cannot be checked, and a corrupt file", firing: willNotStart, change: func(n *fakenode.Node) {
+			hideRequests(n)
+			fakenode.EditCPUNumber(n)
+		}},
 		{title: "unknown machine", change: func(n *fakenode.Node) { n.NoSys = true }, firing: map[string]string{"KubeletStateUnknown": "warning"}},
 	}
 	var tests strings.Builder
@@ -109,8 +118,7 @@ func (c alertCase) promtoolTest(t *testing.T) string {
 	addSeries(`node_textfile_mtime_seconds{file="ckpt.prom"}`, "0+300")
 	addSeries("node_textfile_scrape_error", "0+0")
 	for line := range strings.Lines(metrics) {
-		isOmitted := c.omits != "" && strings.HasPrefix(line, c.omits)
-		if series, value, _ := strings.Cut(strings.TrimSpace(line), " "); series != "#" && !isOmitted {
+		if series, value, _ := strings.Cut(strings.TrimSpace(line), " "); series != "#" {
 			addSeries(series, value+"+0")
 		}
 	}

@@ -201,8 +201,8 @@ func TestLeftoverSocketIsNamed(t *testing.T) {
 // On these real nodes, the device file lacks a pod that is a few seconds old. Kubelet 1.31 has no allocated_pods_state.
 func TestOlderDeviceFileLacksANewPod(t *testing.T) {
 	for _, trial := range []string{"1231-056-1", "1231-064-1"} {
-		dir := "../../../testdata/wrong-answers/" + trial
-		says(t, "verify "+dir+"/node.tar.gz", exitGood, "Devices cannot be checked without --pods")
+		dir := "../../../testdata/trials/" + trial
+		says(t, "verify "+dir+"/node.tar.gz", exitUndecided, "devices cannot be checked without --pods")
 		says(t, "verify "+dir+"/node.tar.gz --pods "+dir+"/pods.json", exitBad, "/device-1b-")
 	}
 }

@@ -154,25 +154,6 @@ func advisedSteps(t *testing.T, flags ...string) (steps []string) {
 	return steps
 }
 
-// Up to 1.32, no state file says which pods have requested devices.
-func TestEveryAnswerSaysThatDevicesNeedThePods(t *testing.T) {
-	n := newPodNode(t, podNeeds{extended: oneGPU})
-	n.Release, n.kubeletRuns = "1.32", true
-	for _, file := range []string{fakenode.AllocatedFile, fakenode.ActuatedFile, "dra_manager_state"} {
-		delete(n.Files, file)
-	}
-	const clause, dir = "cannot be checked without --pods", " /var/lib/kubelet/"
-	const file = dir + "device-plugins/kubelet_internal_checkpoint"
-	flags := n.write(true)
-	root := flags[1]
-	for _, args := range []string{"", " -o tsv", file, file + " -o tsv", file + " -o json"} {
-		says(t, "verify --root "+root+args, exitGood, clause)
-		saysNot(t, "verify "+strings.Join(flags, " ")+args, clause)
-	}
-	saysNot(t, "verify -o tsv --root "+root+dir+"cpu_manager_state", clause)
-	says(t, "verify "+root+" "+examplesDir+"healthy-node.tar.gz", exitGood, "1 node has devices that could not be checked.")
-}
-
 // On such a release, a later check cannot name the pods to recreate.
 func TestUnknownReleaseIsNotUncordonedWithUnrecordedDevices(t *testing.T) {
 	for _, files := range [][]string{{fakenode.DeviceFile}, {fakenode.DeviceFile, fakenode.CPUFile}} {

@@ -24,7 +24,7 @@ const (
 	asksForPods   lossAnswer = "bad, and asks for the list of pods"
 	needsConsent  lossAnswer = "bad, and needs --allow-loss for pods that are not known"
 	notesRestart  lossAnswer = "good, with a note on containers that restart"
-	skipsDevices  lossAnswer = "good, but does not vouch for devices"
+	skipsDevices  lossAnswer = "unknown, because devices were not checked"
 	isUnexplained lossAnswer = "none of the expected answers"
 )
 
@@ -34,7 +34,7 @@ func answerOf(n *podNode, withPods bool) (lossAnswer, string) {
 	run := func(args ...string) (int, string) { return runWithInput("", append(args, flags...)...) }
 	code, said := run("verify", "--strict")
 	switch {
-	case code == exitGood && strings.Contains(said, " be checked") && !strings.Contains(said, "memory and devices"):
+	case code == exitUndecided && strings.Contains(said, " be checked") && !strings.Contains(said, "memory and devices"):
 		return skipsDevices, said
 	case code == exitGood && strings.Contains(said, "resizePolicy RestartContainer"):
 		return notesRestart, said

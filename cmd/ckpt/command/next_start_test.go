@@ -129,7 +129,7 @@ func TestNextKubeletGetsAllPods(t *testing.T) {
 			n.Encode(fakenode.CPUFile, &kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "0-1", Entries: map[string]map[string]string{fakenode.CachePod: {"app": "2-3"}}})
 		}, exitBad, "pod-rejected"},
 		"a pod with a device waits":        {waitsForGPU("kube-api-access-x/"), exitUndecided, "start-undecided"},
-		"a pod with a device has finished": {waitsForGPU(""), exitGood, ""},
+		"a pod with a device has finished": {func(n *fakenode.Node) { recordRequests(n); waitsForGPU("")(n) }, exitGood, ""},
 	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -155,6 +155,7 @@ func TestCheckWaitsUntilAnUnlistedPodIsKnownToBeDeleted(t *testing.T) {
 		n.kubeletRuns = true
 		n.forgetDB(fakenode.CPUFile)
 		n.forgetDB(fakenode.AllocatedFile)
+		n.removeDevicePlugin()
 		flags := n.write(false)
 		n.forgetDB(fakenode.ActuatedFile)
 		lastWrite := func() {
@@ -193,6 +194,7 @@ func nodeWithPodDeletedByForce(t *testing.T) (flags []string, secondWrite func()
 	n := newPodNode(t, podNeeds{pinned: true})
 	n.kubeletRuns = true
 	n.forgetDB(fakenode.CPUFile)
+	n.removeDevicePlugin()
 	flags = n.write(false)
 	return flags, func() {
 		for _, file := range []string{fakenode.AllocatedFile, fakenode.ActuatedFile} {

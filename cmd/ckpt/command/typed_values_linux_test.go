@@ -52,6 +52,7 @@ func TestExplainAnswersOnlyWhatWasAsked(t *testing.T) {
 	dir := runningNode(t, func(n *fakenode.Node) {
 		n.Others["sys/fs/cgroup/kubepods.slice/kubepods-besteffort.slice/kubepods-besteffort-pod"+
 			strings.ReplaceAll(nameless, "-", "_")+".slice/cgroup.events"] = "populated 1\n"
+		delete(n.Files, fakenode.DeviceFile) // nothing shows whether the nameless pod has devices
 	})
 	file := t.TempDir() + "/" + fakenode.CPUFile
 	setContent(t, file, contentOf(t, dir+"/var/lib/kubelet/"+fakenode.CPUFile))

@@ -132,7 +132,11 @@ func (j *Job) stepsToStart(ctx context.Context) (steps []string) {
 	if advice := j.printedAdvice(); advice != nil && advice.EditsGivenFlags() {
 		steps, flags = append(steps, "follow the advice above"), assess.FlagsAfter(flags, advice.Main.Actions)
 	}
-	return append(steps, "sudo ckpt verify"+flags.String()+p.releaseFlag, assess.StartCondition(j.hasAcceptedLoss(), acceptsUnknown)+start)
+	check := "sudo ckpt verify" + flags.String() + p.releaseFlag
+	if !acceptsUnknown && p.after != nil {
+		check = p.after.WithPodListForDevices(check)
+	}
+	return append(steps, check, assess.StartCondition(j.hasAcceptedLoss(), acceptsUnknown)+start)
 }
 
 // printedAdvice returns the assessment whose advice ckpt fix prints, or nil if it prints only a plan.

@@ -228,7 +228,7 @@ func (r Request) addFileResult(plan *Plan, f *NamedFile, ofFile *assess.Result) 
 	case ofFile.Outcome == assess.Unknown:
 		plan.Notes = append(plan.Notes, f.File+": "+ofFile.InOneLine())
 	}
-	if ofFile.Outcome == assess.Good {
+	if ofFile.FoundNothingWrong() {
 		plan.Notes = append(plan.Notes, ofFile.Main.Notes...) // they say if another file stops the kubelet
 	}
 	if !isAccepted {

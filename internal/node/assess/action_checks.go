@@ -38,7 +38,8 @@ type startGuard struct {
 // counts as a check, because it ends with the answer for the node. Edits of a unit get their reload here too.
 func (g startGuard) guarded(actions []Action) (all []Action) {
 	var sinceStart []Action // the steps since the last start, without alternatives
-	for _, a := range g.withOtherSettings(g.withReload(actions)) {
+	actions = g.withOtherSettings(g.withReload(actions))
+	for i, a := range actions {
 		switch {
 		case a.Instead, a.isCordon: // a cordon changes nothing that a check would see
 			all = append(all, a)
@@ -51,7 +52,8 @@ func (g startGuard) guarded(actions []Action) (all []Action) {
 		case a.isStart():
 			all = append(all, a)
 		default:
-			all = append(all, g.withCurrentPodList(a, all))
+			hasLaterSteps := slices.ContainsFunc(actions[i+1:], func(later Action) bool { return !later.Instead })
+			all = append(all, g.withCurrentPodList(a, all, hasLaterSteps))
 			sinceStart = append(sinceStart, a)
 		}
 	}
@@ -63,11 +65,22 @@ func (g startGuard) isPodListOutdated(earlier []Action) bool {
 	return hasPodList(g.Node) && slices.ContainsFunc(earlier, Action.evicts)
 }
 
-func (g startGuard) withCurrentPodList(a Action, earlier []Action) Action {
-	if a.Kind != RunFix || !g.isPodListOutdated(earlier) {
-		return a
+// wasDown reports whether the kubelet has not worked since before the procedure. Its start then needs no good answer.
+func (g startGuard) wasDown(earlier []Action) bool {
+	return g.isDown && !slices.ContainsFunc(earlier, func(a Action) bool { return a.Kind == Drain })
+}
+
+// goodAnswerNeedsPodList reports whether the steps after the earlier ones wait for a good answer, which ckpt can give only
+// with a list of pods that the command would lack.
+func (g startGuard) goodAnswerNeedsPodList(earlier []Action) bool {
+	return g.PodList == "" && !g.wasDown(earlier) && g.devicesNeedPodList()
+}
+
+func (g startGuard) withCurrentPodList(a Action, earlier []Action, hasLaterSteps bool) Action {
+	if a.Kind == RunFix && (g.isPodListOutdated(earlier) || (hasLaterSteps && g.goodAnswerNeedsPodList(earlier))) {
+		return a.withPodList()
 	}
-	return a.withPodList()
+	return a
 }
 
 // guardedStart returns start with its condition, and before it a check unless the last of the earlier steps is one.
@@ -80,9 +93,7 @@ func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action
 	default:
 		steps = []Action{g.finalCheck(earlier)}
 	}
-	hasWorkedSince := slices.ContainsFunc(earlier, func(a Action) bool { return a.Kind == Drain })
-	wasDown := start.preparesDrain() || (g.isDown && !hasWorkedSince)
-	acceptsUnknown := wasDown || g.neverGetsGoodAnswer()
+	acceptsUnknown := start.preparesDrain() || g.wasDown(earlier) || g.neverGetsGoodAnswer()
 	expectsBad := g.expectsBad && !start.preparesDrain()
 	start.Text = StartCondition(expectsBad, acceptsUnknown) + start.Text
 	if last.Kind == RunFix && acceptsUnknown && !expectsBad { // a failed write has the exit code of an unknown answer
@@ -93,7 +104,7 @@ func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action
 
 func (g startGuard) finalCheck(earlier []Action) Action {
 	check := g.check(g.releaseFlag())
-	check.freshPodList = g.needsPodList || g.isPodListOutdated(earlier)
+	check.freshPodList = g.needsPodList || g.isPodListOutdated(earlier) || g.goodAnswerNeedsPodList(earlier)
 	if slices.ContainsFunc(earlier, Action.evicts) {
 		check.delay = g.timeToForgetPods()
 	}

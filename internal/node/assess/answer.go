@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 
@@ -81,8 +82,11 @@ func AnswerFor(s *Scenario) Answer {
 		if a.Stops && ch.evidence().mayAllBeDeleted() {
 			a.Outcome, a.Stops, a.Start.Undecided = Unknown, false, a.Gap.Err.Error()
 		}
-	case a.Gap != nil:
-		a.Outcome = Unknown
+	default:
+		a.Gap = cmp.Or(a.Gap, ch.evidence().uncheckedDevicesGap())
+		if a.Gap != nil {
+			a.Outcome = Unknown
+		}
 	}
 	an := answerer{ch}
 	// The simulated start can succeed although another check finds that the kubelet does not start, as when its unit is masked.

@@ -77,7 +77,7 @@ func (a *Answer) simulateNewPod(pod *admission.Pod, podArgument string) Fit {
 		return unknownFit("the kubelet will not start", advise.onProblems())
 	case hasBadFile:
 		return unknownFit("the state files do not show what is free", advise.onProblems())
-	case a.Gap != nil && a.Gap.Part != gap.Admission: // a doubt about admitting the running pods does not block the simulation
+	case a.Gap != nil && a.Gap.Part != gap.Admission && a.Gap.Part != gap.Devices: // a doubt about the running pods does not block the simulation
 		return unknownFit(a.Gap.Err.Error(), advise.onGap(a.Gap))
 	}
 	fit := offerPod(s, pod, advise)

@@ -8,7 +8,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -22,8 +21,6 @@ type FirstLine struct {
 	SentenceAfterStart string
 	// Reason is the one reason in the Sentence of a bad answer, such as "the machine has changed".
 	Reason string
-	// UncheckedDevices is the clause with which a good answer ends if ckpt could not check the devices of some pods.
-	UncheckedDevices string
 }
 
 // fixedFirstLine returns a first line that is the same in all forms.
@@ -33,10 +30,9 @@ func fixedFirstLine(sentence string) FirstLine {
 
 func (an answerer) firstLine(a *Answer) FirstLine {
 	if a.Outcome == Good {
-		unchecked := an.uncheckedDevices()
-		sentence := an.goodSentence(a.Basis, unchecked)
-		return FirstLine{Sentence: sentence, SentenceWithReasons: sentence,
-			SentenceAfterStart: an.goodSentence(ByRunningKubelet, unchecked), UncheckedDevices: unchecked}
+		const kept = "CPUs, memory and devices"
+		sentence := an.goodSentence(a.Basis, kept)
+		return FirstLine{Sentence: sentence, SentenceWithReasons: sentence, SentenceAfterStart: an.goodSentence(ByRunningKubelet, kept)}
 	}
 	line := FirstLine{Sentence: an.sentence(a, a.Basis), SentenceAfterStart: an.sentence(a, ByRunningKubelet)}
 	switch {
@@ -78,19 +74,16 @@ func mainReason(a *Answer) string {
 
 // goodSentence returns the first line of a good answer, without its subject. It says that running pods keep their
 // assignments only if ckpt has seen that the containers match them. A line about the whole node also says what the
-// prediction rests on, unless the running kubelet is the basis. unchecked is the result of uncheckedDevices.
-func (an answerer) goodSentence(basis Basis, unchecked string) string {
+// prediction rests on, unless the running kubelet is the basis. kept names the assignments that ckpt could check.
+func (an answerer) goodSentence(basis Basis, kept string) string {
 	n, with := an.Node, an.withSettings()
-	if unchecked != "" {
-		unchecked = " " + words.Capitalise(unchecked) + "."
-	}
 	switch {
 	case an.File != "" && n.Only == "" && !an.Start.Reads(an.File):
 		return " will not read " + an.File + with + "."
 	case an.File != "" && an.beforeDeletion().IsMissing(an.File):
 		return " does not need " + an.File + with + ", which does not exist."
 	case an.File != "":
-		return " will accept " + an.File + with + "." + unchecked
+		return " will accept " + an.File + with + "."
 	case n.Only != "":
 		return an.startPhrase(basis) + ". Nothing else was checked."
 	}
@@ -103,36 +96,14 @@ func (an answerer) goodSentence(basis Basis, unchecked string) string {
 	if looksNew && podsMayRun { // whatever the basis, say that there were no files to check such pods against
 		return " will start" + with + ", judging by the resource settings. There are no state files yet."
 	}
-	kept := "CPUs, memory and devices"
-	if unchecked != "" {
-		kept = "CPUs and memory"
-	}
 	sawAssignmentsMatch := an.Node.Running.HasRunningPods() && hasAssignments(an.Node) && !an.mismatched
 	switch {
 	case !sawAssignmentsMatch:
-		return starts + "." + unchecked
+		return starts + "."
 	case basis != ByRunningKubelet:
-		return starts + ". Running pods keep their " + kept + "." + unchecked
+		return starts + ". Running pods keep their " + kept + "."
 	}
-	return starts + ", and running pods keep their " + kept + "." + unchecked
-}
-
-// uncheckedDevices returns a clause if running pods may have devices that ckpt could not compare with the device
-// manager's file. It returns "" otherwise, or if the question is not about devices.
-func (an answerer) uncheckedDevices() string {
-	if an.Node.Only != "" || (an.File != "" && an.File != startup.DeviceCheckpoint) {
-		return ""
-	}
-	in := an.startInput()
-	undecided := in.CompareDevices().Undecided
-	isUnrecorded := func(h startup.Holder) bool { return an.pods().Pod(h.Pod).IsUnrecorded() }
-	switch {
-	case len(undecided) == 0:
-		return ""
-	case an.evidence().mayGetSpecs() && slices.ContainsFunc(undecided, isUnrecorded):
-		return "devices cannot be checked without --pods"
-	}
-	return "the devices of " + podsPhrase(an.Node, undecided) + " could not be checked"
+	return starts + ", and running pods keep their " + kept + "."
 }
 
 // unknownSentence returns the first line of an answer that is unknown because of the gap g. The line says what is
@@ -146,6 +117,8 @@ func (an answerer) unknownSentence(g *gap.Gap, basis Basis) string {
 		return an.startPhrase(basis) + ", but may reject some pods, so the outcome is unknown."
 	case gap.Pods, gap.Runtime:
 		return an.startPhrase(basis) + ", but it is unknown whether pods keep their CPUs, memory and devices."
+	case gap.Devices:
+		return an.goodSentence(basis, "CPUs and memory") + " It is unknown whether pods keep their devices."
 	case gap.Config:
 		return " cannot be judged" + with + ", because the configuration is unknown."
 	case gap.Cores:

@@ -44,6 +44,8 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 	switch {
 	case a.hasProblems():
 		w = wordProblems(a)
+	case a.OnlyDevicesAreUnknown():
+		w = an.wordUncheckedDevices(a.Gap)
 	case a.Outcome == Unknown:
 		w = an.wordUnknown(a.Gap)
 	default:

@@ -194,7 +194,7 @@ func (f *Fix) StartEndangersPods() bool {
 // SparesRunningPods reports whether the kubelet will start without harming running pods. Any remaining problem or doubt
 // is then about pods that have yet to start, and leaving the kubelet down would not help those.
 func (r *Result) SparesRunningPods() bool {
-	if r.Outcome == Good {
+	if r.FoundNothingWrong() {
 		return true
 	}
 	// A doubt about admission may concern only pods that have yet to start, so sparesRunningPods judges it below.
@@ -205,7 +205,7 @@ func (r *Result) SparesRunningPods() bool {
 // DoubtsOnlyPendingPods reports whether the outcome is not good only because pods may be rejected when they return after a boot.
 // Once a pod from the API server has started, the kubelet has admitted them all, so a rejection would be a new loss.
 func (r *Result) DoubtsOnlyPendingPods() bool {
-	if r.Outcome == Good || r.Snapshot.Inventory().HasStartedAPIPod() {
+	if r.FoundNothingWrong() || r.Snapshot.Inventory().HasStartedAPIPod() {
 		return false
 	}
 	isCertain := func(p problem.Problem) bool { return !p.Uncertain }

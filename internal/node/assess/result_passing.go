@@ -18,6 +18,9 @@ func (r *Result) PassingObjections() (pods []string) {
 	if r.Outcome == Good || !n.Kubelet.Running || n.Collected {
 		return nil
 	}
+	if r.FoundNothingWrong() {
+		return a.scenario.uncheckedPodsThatMayEnd()
+	}
 	if a.Gap != nil && n.PodsInFlux {
 		// The caller waits for each UID separately. Without UIDs, a series of starting pods would use up a single wait.
 		if n.Running != nil {

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -153,7 +154,7 @@ func (r *Result) reportUncertainty(severityOfStop kubelet.Severity) {
 		if a.Gap != nil && !a.Stops {
 			why := a.Gap.Err.Error()
 			releasesByReason[why] = append(releasesByReason[why], a.Release)
-			hintByReason[why] = a.Next
+			hintByReason[why] = cmp.Or(a.Next, a.WithSpecs)
 		}
 	}
 	for why, releases := range sorted.All(releasesByReason) {

@@ -109,7 +109,7 @@ func (r *Result) tryReseal(f kubelet.File) (risks []Risk, works bool) {
 	}
 	resealed := node.WithFiles(r.Snapshot, startup.Files{name: file.New})
 	ofFile, err := AtNextStart(resealed, Options{File: name})
-	if err != nil || ofFile.Main.Stops || ofFile.Outcome == Unknown {
+	if err != nil || ofFile.Main.Stops || (ofFile.Outcome == Unknown && !ofFile.FoundNothingWrong()) {
 		return nil, false
 	}
 	ofNode, err := AtNextStart(resealed, Options{})

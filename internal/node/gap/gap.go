@@ -38,6 +38,8 @@ const (
 	Cgroups Part = "cgroups"
 	// Pods means that containers may be running, but their resources could not be read. The answer cannot be good.
 	Pods Part = "running-pods"
+	// Devices means that running pods may have devices that could not be compared with the device manager's file.
+	Devices Part = "devices"
 	// Runtime is the container runtime's record of containers that have ended.
 	Runtime Part = "runtime"
 	// Admission means that ckpt cannot simulate whether the kubelet admits all pods again.

@@ -35,8 +35,9 @@ type releaseAnswer struct {
 	noteRows       int      // how many of the last Rows are notes
 	group          int      // equal for releases whose answers are printed as one
 	podListCommand string   // the command that repeats the check with a list of pods
-	unchecked      string   // the devices that a good answer does not cover
 	startIsUnknown bool     // it is not known whether the kubelet starts
+
+	onlyDevicesAreUnknown bool // the answer would be good, if the devices of all pods could be checked
 }
 
 // toldOf puts the answer for one release into words: its sentence, and rows labelled cause, impact, fix, then, next
@@ -56,25 +57,25 @@ func toldOf(a *assess.Answer) releaseAnswer {
 	notes.Add("note", a.Notes...)
 	machineIsUnknown := a.Gap != nil && a.Gap.Part == gap.Machine
 	return releaseAnswer{
-		Release:        a.Release,
-		Outcome:        a.Outcome,
-		Stops:          a.Stops,
-		Unseen:         machineIsUnknown,
-		Sentence:       a.Sentence,
-		Problems:       a.Clauses,
-		Fix:            a.Fix,
-		Rows:           append(rows, notes...),
-		noteRows:       len(notes),
-		reason:         a.Reason,
-		causes:         a.CausesBeyondReasons(),
-		impact:         a.Costs,
-		fixSummary:     summaryOfFix(a.Actions),
-		noteOnFix:      assess.NoteOnAdaptedFile(a),
-		next:           a.Next,
-		fullSentence:   a.SentenceWithReasons,
-		unchecked:      a.UncheckedDevices,
-		podListCommand: a.WithSpecs,
-		startIsUnknown: a.Start.Undecided != "",
+		Release:               a.Release,
+		Outcome:               a.Outcome,
+		Stops:                 a.Stops,
+		Unseen:                machineIsUnknown,
+		Sentence:              a.Sentence,
+		Problems:              a.Clauses,
+		Fix:                   a.Fix,
+		Rows:                  append(rows, notes...),
+		noteRows:              len(notes),
+		reason:                a.Reason,
+		causes:                a.CausesBeyondReasons(),
+		impact:                a.Costs,
+		fixSummary:            summaryOfFix(a.Actions),
+		noteOnFix:             assess.NoteOnAdaptedFile(a),
+		next:                  a.Next,
+		fullSentence:          a.SentenceWithReasons,
+		onlyDevicesAreUnknown: a.OnlyDevicesAreUnknown(),
+		podListCommand:        a.WithSpecs,
+		startIsUnknown:        a.Start.Undecided != "",
 	}
 }
 

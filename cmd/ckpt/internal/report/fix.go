@@ -133,7 +133,7 @@ func (f *Fix) earlierFailure(node *assess.Fix) string {
 // that is good but something keeps the kubelet's service from starting, that obstacle.
 func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 	p := o.newPage()
-	if f.Obstacle != "" && node.Before.Outcome == assess.Good {
+	if f.Obstacle != "" && node.Before.FoundNothingWrong() {
 		f.writeBlocked(p, nil)
 	} else {
 		answer := AnswerOf(node.Before)

@@ -24,7 +24,7 @@ func (f *Fix) writeForecast(w io.Writer, o Options) error {
 	after := decidingGroupOf(node.After)
 	after.subject = "After this fix, " + after.subject
 	var rows []page.Row // if problems remain, only the sentence is printed, since the plan has listed their impact
-	if after.Outcome == assess.Good {
+	if node.After.FoundNothingWrong() {
 		rows = after.Rows
 	}
 	writeGroup(p, after, rows)
@@ -45,7 +45,7 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	node := f.Assessment
 	kubeletRows, backups := f.kubeletStatusRows(), f.backupRows()
 	done := "Done: " + f.whatWasDone() + "."
-	nodeHasNoFault := node == nil || node.After.Outcome == assess.Good
+	nodeHasNoFault := node == nil || node.After.FoundNothingWrong()
 	switch {
 	case f.Err != nil:
 		p.Answer(page.Bad, "The change was written, but the kubelet is not running.", append(kubeletRows, backups...)...)

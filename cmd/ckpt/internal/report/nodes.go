@@ -29,7 +29,6 @@ type Nodes struct {
 	withoutSys        int    // the number of nodes for which only /sys is missing
 	nextWithoutSys    string // the next step for those nodes
 	withoutStateFiles int    // the number of good nodes without state files
-	uncheckedDevices  int    // the number of good nodes whose devices were not all checked
 	skippedRelease    string // the note for the nodes whose next release ckpt does not know
 	podListMismatches int    // the number of nodes that do not match the list of pods
 	onlySimulated     bool   // for some good node, only the simulation shows that its kubelet starts
@@ -153,9 +152,6 @@ func (n *Nodes) recordInputNotes(a *NodeAnswer, told releaseAnswer) {
 	}
 	if told.podListCommand != "" { // a list of pods could settle this node's answer
 		n.podListCommand = told.podListCommand
-	}
-	if told.unchecked != "" {
-		n.uncheckedDevices++
 	}
 	n.skippedRelease = cmp.Or(n.skippedRelease, assess.SkippedReleaseNote(a.Node))
 	if a.Node == nil {
@@ -351,7 +347,6 @@ func (n *Nodes) summary(unread error) string {
 		addCount(n.goodNodes(unknownTotal)-len(n.initializing), "node passed the check", "nodes passed the check")
 	}
 	addCount(n.podListMismatches, "node does not fully match the list of pods", "nodes do not fully match the list of pods")
-	addCount(n.uncheckedDevices, "node has devices that could not be checked", "nodes have devices that could not be checked")
 	if n.skippedRelease != "" {
 		sentences = append(sentences, n.skippedRelease)
 	}

@@ -56,7 +56,7 @@ func (a *NodeAnswer) tsvLines() string {
 	}
 	lines := first.String()
 	for _, t := range a.Told {
-		line := tsvRowOf(a.Name, t).noting(t.unchecked).String()
+		line := tsvRowOf(a.Name, t).String()
 		if t.Release != main.Release && len(lines)+len(line) <= maxTSV {
 			lines += line
 		}
@@ -79,7 +79,7 @@ func tsvRowOfNode(a *NodeAnswer, main releaseAnswer) tsvRow {
 	case row.problem == "":
 		row.problem = a.Undecided
 	}
-	return row.noting(main.unchecked).noting(assess.SkippedReleaseNote(a.Node))
+	return row.noting(assess.SkippedReleaseNote(a.Node))
 }
 
 // tsvWarnings returns the warnings that a row has even without --strict, and their advice. If several containers have lost their

@@ -63,17 +63,25 @@ func (a *NodeAnswer) writeMetrics(w io.Writer) error {
 		"Whether a kubelet will start and running pods keep their assignments. The installed release has current=true.")
 	startFails := newGaugeFamily("ckpt_kubelet_start_fails",
 		"1 if a kubelet will not start; 0 if its answer is good, or is bad only because a restart would harm running pods.")
+	devicesUnchecked := newGaugeFamily("ckpt_kubelet_devices_unchecked",
+		"A kubelet whose answer is unknown only because the devices of running pods could not be checked; always 1.")
 	for _, t := range a.Told {
+		isInstalled := a.Node != nil && t.Release == a.Node.Kubelet.Release
+		labels := []string{"release", t.Release, "current", strconv.FormatBool(isInstalled)}
+		if t.onlyDevicesAreUnknown {
+			devicesUnchecked.addInt(1, labels...)
+		}
 		if t.Outcome != assess.Unknown {
-			isInstalled := a.Node != nil && t.Release == a.Node.Kubelet.Release
-			labels := []string{"release", t.Release, "current", strconv.FormatBool(isInstalled)}
 			good.addBool(t.Outcome == assess.Good, labels...)
 			startFails.addBool(t.Stops, labels...)
 		}
 	}
+	if !slices.ContainsFunc(a.Told, func(t releaseAnswer) bool { return t.onlyDevicesAreUnknown }) {
+		devicesUnchecked = nil
+	}
 	outcome := newGaugeFamily("ckpt_outcome", "The answer for the node, as in the exit code: good, bad or unknown; always 1.")
 	outcome.addInt(1, "outcome", a.overallOutcome().String())
-	if err := writeFamilies(w, good, startFails, outcome, a.mismatchMetrics()); err != nil {
+	if err := writeFamilies(w, good, startFails, devicesUnchecked, outcome, a.mismatchMetrics()); err != nil {
 		return err
 	}
 	return preflightProm(w, a.simulation)
@@ -190,7 +198,7 @@ func (a *NodeAnswer) line() string {
 // answer that decides the node's outcome.
 func (a *NodeAnswer) startPredicate(told releaseAnswer) string {
 	switch {
-	case told.Outcome == assess.Unknown:
+	case told.Outcome == assess.Unknown && !told.onlyDevicesAreUnknown:
 		return " cannot be judged"
 	case told.Stops:
 		return " will not start"
