@@ -14,7 +14,7 @@ func TestRecordedWrongAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]struct{ alone, withPods class }{
-		"210102-017-2": {harmfulFix, otherPlan}, // without --pods, no step names the pod whose device a new pod gets
+		"270141-114-1": {falseAllClear, falseAllClear}, // a pod is rejected after exit code 0 for a named file
 	} {
 		dir := filepath.Join("../testdata/wrong-answers", name)
 		r, err := readRecording(dir)

@@ -33,9 +33,9 @@ func TestOlderFilesUnderARunningKubelet(t *testing.T) {
 
 // On this real node, the kubelet lost its device file, and then recorded another device for a pod that waited for a resize.
 func TestPodThatWaitsForAResizeIsRecreatedWithTheUnlistedPods(t *testing.T) {
-	const trial = "../../../testdata/wrong-answers/210102-017-2"
+	const trial = "../../../testdata/trials/210102-017-2"
 	saysInOrder(t, "verify "+trial+"/node.tar.gz --pods "+trial+"/pods.json", "kubectl cordon", "delete node-1/deferred-2c", "kubectl uncordon")
-	says(t, "verify "+trial+"/node.tar.gz", exitBad, "PodResizePending")
+	saysInOrder(t, "verify "+trial+"/node.tar.gz", "kubectl cordon", "ckpt verify --pods -", "kubectl uncordon", "waits for a resize")
 }
 
 func TestOlderKubeletAdmitsAPodAtItsRecordedSize(t *testing.T) {

@@ -20,9 +20,7 @@ func (ch checker) recreateWithLostDevices(p problem.Problem) []Action {
 	var steps []Action
 	switch {
 	case ch.knowsDeviceUsers(p):
-		var suspects []startup.Holder
-		suspects, uncordon.note = ch.podsWithSuspectDevices(p)
-		steps = ch.evict.endUnderCordon(slices.Concat(filter(p.Pods, ch.mayRun), suspects))
+		steps, uncordon.note = ch.endKnownDeviceUsers(p)
 	case ch.neverGetsGoodAnswer(): // a later check could not name the pods either
 		steps = ch.endAllDeviceUsers()
 	default:
@@ -31,26 +29,29 @@ func (ch checker) recreateWithLostDevices(p problem.Problem) []Action {
 	return slices.Concat([]Action{cordon}, steps, []Action{uncordon})
 }
 
-// podsWithSuspectDevices returns the pods whose entries in the device file may be wrong, because they wait for a resize while the
-// file lacks the pods of p. The kubelet admits such a pod again at each attempt to resize it, and then records free devices for a
-// container whose entry it has lost. The note explains that, and covers the pods whose specs are not known.
-func (ch checker) podsWithSuspectDevices(p problem.Problem) (pods []startup.Holder, note string) {
-	in := ch.startInput()
-	if !isOneOf(p, finding.EntryMissing) || !in.RecordsAllocations() {
-		return nil, ""
+// endKnownDeviceUsers returns the steps that end the pods of p, and a note on them. If the device file lacks those pods, the entry
+// of a pod that waits for a resize may be wrong too. The kubelet admits such a pod again at each attempt to resize it, and then
+// records free devices for a container whose entry it has lost.
+func (ch checker) endKnownDeviceUsers(p problem.Problem) (steps []Action, note string) {
+	var suspects []startup.Holder
+	if in := ch.startInput(); isOneOf(p, finding.EntryMissing) && in.RecordsAllocations() {
+		listed, _ := in.Holders(startup.DeviceCheckpoint)
+		isListed := func(h startup.Holder) bool { return problem.HasPod(listed, h.Pod) && !problem.HasPod(p.Pods, h.Pod) }
+		suspects = filter(in.PodsAwaitingResize(), isListed)
 	}
+	resizing := filter(suspects, func(h startup.Holder) bool { return ch.pods().Pod(h.Pod).Spec != nil })
+	steps = ch.evict.endUnderCordon(slices.Concat(filter(p.Pods, ch.mayRun), resizing))
+
 	const why = "the kubelet may have recorded the wrong devices for a pod that waits for a resize"
-	listed, _ := in.Holders(startup.DeviceCheckpoint)
-	isListed := func(h startup.Holder) bool { return problem.HasPod(listed, h.Pod) && !problem.HasPod(p.Pods, h.Pod) }
-	suspects := filter(in.PodsAwaitingResize(), isListed)
-	pods = filter(suspects, func(h startup.Holder) bool { return ch.pods().Pod(h.Pod).Spec != nil })
-	switch {
-	case len(pods) < len(suspects):
-		note = why + ". Before you uncordon the node, also recreate each pod with devices that has the condition PodResizePending"
-	case len(pods) > 0:
-		note = why + ", so the steps include " + namedPods(ch.Node, pods)
+	switch lacksSpecs := len(resizing) < len(suspects); {
+	case lacksSpecs && ch.evidence().mayGetSpecs(): // ask first, because nothing shows the loss once the pods of p have ended
+		return []Action{ch.command.checkAfterPluginsRegister()}, why + ". Only the list of pods shows such a pod"
+	case lacksSpecs:
+		return steps, why + ". Before you uncordon the node, also recreate each pod with devices that has the condition PodResizePending"
+	case len(resizing) > 0:
+		return steps, why + ", so the steps include " + namedPods(ch.Node, resizing)
 	}
-	return pods, note
+	return steps, ""
 }
 
 // knowsDeviceUsers reports whether the pods of p are exactly those that have to be recreated. That takes an intact device
