@@ -10,11 +10,13 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/launch"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // runsWithCurrentConfig reports whether a kubelet runs with the binary, flags and configuration files that
@@ -80,6 +82,21 @@ func (ch crossChecker) checkVendorPolicies() {
 		}
 		if ch.snap.Verdict(manager.file).Policy == manager.policy {
 			ch.addMaybePatchedGap(fmt.Errorf("the upstream kubelet has no policy %q, but %s records it too", manager.policy, manager.file))
+			return
+		}
+	}
+}
+
+// checkVendorFields adds a gap if a kubelet runs with a state file whose checksum may cover a field that no upstream kubelet has.
+// The upstream kubelet would refuse that file, but the running one has probably written it.
+func (ch crossChecker) checkVendorFields() {
+	startsAgain := ch.snap.Kubelet.Running && !ch.snap.Since.Binary // the next start is that of the same binary
+	if !startsAgain || ch.opts.isReleaseNamed() {
+		return
+	}
+	for _, name := range sorted.Keys(ch.snap.Files) {
+		if field := finding.First(ch.snap.Verdict(name).Findings, finding.Unverifiable); field != nil {
+			ch.addMaybePatchedGap(fmt.Errorf("this kubelet may be patched, because it runs with the unknown field %q in %s", field.Path, name))
 			return
 		}
 	}

@@ -149,3 +149,34 @@ func TestNoFormatSaysThatAStoppedKubeletStarts(t *testing.T) {
 		}
 	}
 }
+
+func TestFieldOfAPatchedKubelet(t *testing.T) {
+	// The checksum covers the field, so it is not the one that an upstream kubelet computes.
+	const patched = `{"policyName":"static","defaultCpuSet":"0-13","spare":"14-15","checksum":302016491}`
+	n := newPodNode(t, podNeeds{})
+	n.Files[fakenode.CPUFile], n.kubeletRuns = []byte(patched), true
+	root := n.write(false)[1]
+	saysAlsoOfArchive(t, root, exitUndecided, "may be patched", `"spare"`)
+	says(t, "fix --yes --allow-loss --root "+root, exitUndecided, "may be patched")
+	says(t, "verify --kubelet 1.36 --root "+root, exitBad, "will not start")
+
+	const impact = `loses the unknown field "spare"`
+	n.kubeletRuns = false
+	root = n.write(false)[1]
+	says(t, "verify --root "+root, exitBad, impact, "--allow-loss")
+	saysNot(t, "verify --root "+root, "drain")
+	says(t, "fix --yes --root "+root, exitBad, impact)
+	says(t, "fix --yes "+namedCPUFile+" --root "+root, exitBad, impact)
+	if contentOf(t, root+namedCPUFile) != patched {
+		t.Fatal("ckpt fix has dropped the field without consent")
+	}
+	says(t, "fix --yes --allow-loss --root "+root, exitGood, impact)
+	says(t, "verify --root "+root, exitGood)
+
+	reboot(n.Node)
+	root = n.write(false)[1]
+	says(t, "fix --boot --root "+root, exitGood, impact)
+	if contentOf(t, root+namedCPUFile) != patched {
+		t.Error("ckpt fix --boot has dropped the field")
+	}
+}

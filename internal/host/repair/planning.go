@@ -187,15 +187,15 @@ func guaranteedContainers(snap *node.Snapshot) (all []Container) {
 	return all
 }
 
-// addChange plans to write a change to a path on the node at root. A lossy change gets a Cost that lists the affected
-// pods. That list stays empty if the old file is too damaged to name all of them (c.Unread).
+// addChange plans to write a change to a path on the node at root. A change that affects pods gets a Cost that lists
+// them. That list stays empty if the old file is too damaged to name all of them (c.Unread).
 func (p *Plan) addChange(root, path string, c remedy.Change) error {
 	path, err := resolvePath(root, path)
 	if err != nil {
 		return err
 	}
 	file := rewrite.File{Path: path, Old: c.Old, New: c.New, Why: c.What(), Basis: c.Basis(), Resealed: reseals(c), LogDir: p.Dir}
-	if c.Lossy() {
+	if c.AffectsPods() {
 		file.Cost = &rewrite.Cost{}
 		if !c.Unread {
 			for _, lost := range c.Loses {

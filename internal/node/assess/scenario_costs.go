@@ -3,6 +3,7 @@ package assess
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -37,9 +38,9 @@ func deletionAsChange(n *node.Snapshot, file string) *remedy.Change {
 // still run.
 func (s *Scenario) harmsPods(c *remedy.Change) bool {
 	if s.evicted {
-		return c.Lossy() && slices.ContainsFunc(c.Loses, s.mayRun)
+		return c.AffectsPods() && slices.ContainsFunc(c.Loses, s.mayRun)
 	}
-	return c.Lossy()
+	return c.AffectsPods()
 }
 
 // withoutEvicted returns a copy of pods. If the scenario is the result of a simulated eviction, such as a drain, the
@@ -51,10 +52,22 @@ func (s *Scenario) withoutEvicted(pods []startup.Holder) []startup.Holder {
 	return filter(pods, s.mayRun)
 }
 
-// costsOf returns sentences that say what pods lose by a change of a state file. Pods that lose the same share a
+// costsOf returns sentences that say what is lost by a change of a state file.
+func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
+	if c.DropsField == "" {
+		return s.costsForPods(c)
+	}
+	if c.AffectsPods() {
+		costs = s.costsForPods(c)
+	}
+	return append(costs, c.File+" loses the unknown field "+strconv.Quote(c.DropsField)+
+		"; a patched kubelet may need that field, and may refuse the new file")
+}
+
+// costsForPods returns sentences that say what pods lose by a change of a state file. Pods that lose the same share a
 // sentence. If the pods are not known, one sentence speaks of such pods in general. It returns nil if all pods have
 // been evicted.
-func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
+func (s *Scenario) costsForPods(c *remedy.Change) (costs []string) {
 	switch {
 	case s.evicted && s.Node.Running.Idle():
 		return nil

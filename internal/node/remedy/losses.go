@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
@@ -58,6 +59,24 @@ func (p *planner) computeLosses(c *Change) {
 	if makesRoom := Frees(c); mayDropEntries && !makesRoom {
 		c.amendBasis(p.omittedPodsWithoutCgroup(oldVerdict.Content, newContent))
 	}
+}
+
+// droppedField returns the path of a field that the change c removes, and that a patched or newer kubelet may have written. The
+// result is "" if there is none. After a restoration, the checksum has proved that such a field was only damage.
+func (p *planner) droppedField(c *Change) string {
+	if c.Old == nil || c.Steps[0].Does == Restore {
+		return ""
+	}
+	old := p.verdictOf(c.File, c.Old)
+	field := finding.First(old.Findings, finding.Unverifiable)
+	// A checksum over embedded text matches whatever fields that text has.
+	if field == nil && old.State == kubelet.StateOK {
+		field = finding.First(old.Findings, finding.UnknownField)
+	}
+	if field == nil {
+		return ""
+	}
+	return field.Path
 }
 
 // hasStaticPolicy reports whether the manager of the CPU or memory file is configured with its static policy.

@@ -56,6 +56,8 @@ type Change struct {
 	Loses  []startup.Holder `json:"loses"`
 	Unread bool             `json:"unread"`
 	Idle   bool             `json:"idle,omitempty"`
+	// DropsField is the path of an unknown field that the change removes, and that a patched or newer kubelet may need.
+	DropsField string `json:"dropsField,omitempty"`
 	// Waiting are the UIDs among Loses that lack an entry for a container that does not run.
 	Waiting []string `json:"-"`
 
@@ -66,9 +68,11 @@ type Change struct {
 	UndoesMigration bool     `json:"-"` // the change takes back a migration, and not a fix
 }
 
-// Lossy reports whether the change may take an assignment, such as CPUs, memory or a claim, from a pod. An operator has
-// to accept such a change.
-func (c *Change) Lossy() bool {
+// Lossy reports whether an operator has to accept the change, because it affects pods or drops data that ckpt does not understand.
+func (c *Change) Lossy() bool { return c.AffectsPods() || c.DropsField != "" }
+
+// AffectsPods reports whether the change may take an assignment, such as CPUs, memory or a claim, from a pod.
+func (c *Change) AffectsPods() bool {
 	if c.Idle { // no pod is running, so none can lose anything
 		return false
 	}
@@ -131,7 +135,7 @@ type Step struct {
 	mayHideResize bool
 }
 
-// Lossy reports whether any change of the plan may take an assignment, such as CPUs, memory or a claim, from a pod.
+// Lossy reports whether an operator has to accept any change of the plan.
 func (p *Plan) Lossy() bool {
 	return slices.ContainsFunc(p.Changes, func(c Change) bool { return c.Lossy() })
 }
@@ -189,6 +193,7 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 			continue
 		}
 		p.computeLosses(change)
+		change.DropsField = p.droppedField(change)
 		plan.Changes = append(plan.Changes, *change)
 	}
 	plan.Input, plan.Restored = p.input, p.input
