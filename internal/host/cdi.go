@@ -72,7 +72,9 @@ func (r driverReader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
 }
 
 func (r driverReader) newCDIScan() *cdiScan {
-	return &cdiScan{files: r.files, specs: r.files.root.WithQuota(input.MaxSize, "CDI files")}
+	specs := r.files.root.WithQuota(input.MaxSize, "CDI files")
+	specs.Limit = maxCDIFile
+	return &cdiScan{files: r.files, specs: specs}
 }
 
 // seesDynamicCDIFiles reports whether ckpt would see the CDI files that drivers write to /run/cdi, if there were any. A copy
@@ -118,12 +120,13 @@ func (s *cdiScan) readSpec(file string) []string {
 	switch {
 	case IsMissing(err): // the driver has just deleted the file, because its DRA claim was released
 		return nil
-	case err != nil || len(c.Bytes) > maxCDIFile:
+	case err != nil:
 		s.found.Unread = append(s.found.Unread, file)
 		return nil
 	}
 	ids, err := dradriver.ReadCDISpec(c.Bytes)
 	if errors.Is(err, yamldoc.ErrTooLarge) {
+		s.files.reportLimit(file, err)
 		s.found.Unread = append(s.found.Unread, file)
 	} else if err != nil {
 		s.found.InvalidCDIFiles = append(s.found.InvalidCDIFiles, file)

@@ -244,7 +244,7 @@ func (r *reader) recordConfigError(name string, err error) (kubeletError string)
 // has failed, for example because only a copy of the node lacks the file.
 func (r *reader) kubeletOpenError(op, name string, err error) string {
 	// A file that the node generates may be written anew before the kubelet reads it.
-	if !r.snap.Live || r.snap.IsGenerated(name) {
+	if !r.snap.Live || r.snap.IsGenerated(name) || isBehindBrokenLink(r.snap, name) {
 		return ""
 	}
 	for _, errno := range []syscall.Errno{syscall.ENOENT, syscall.ENOTDIR, syscall.EISDIR} {

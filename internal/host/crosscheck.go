@@ -189,7 +189,7 @@ func (ch crossChecker) checkGatedDropIns() {
 // If the pods' directories are in /var/lib/kubelet, checkMovedDir adds a gap that advises the user to change the flag back. If
 // they are not there either, the old directory is unknown, and it may set Snapshot.StrayPods instead.
 func (ch crossChecker) checkMovedDir() {
-	if !ch.snap.Running.HasRunningPods() {
+	if !ch.snap.Running.HasRunningPods() || isBehindBrokenLink(ch.snap, path.Join(ch.snap.Dir, "pods")) {
 		return
 	}
 	guaranteedPods := ch.snap.Running.Pods // the pods of the other QoS classes are in Running.Shared

@@ -172,6 +172,7 @@ func newLaunchHost(files nodeFiles, opts Options) launchHost {
 	host := launchHost{files: files, opts: opts, limited: files.root.WithQuota(maxLaunchFiles, "files that start the kubelet")}
 	host.limited.Limit = config.MaxSize
 	host.limited.IsMidUpdate = nil
+	host.limited.OnLimit = nil // package launch also reads the files of other services, and decides which limits matter
 	return host
 }
 
@@ -211,25 +212,25 @@ func (h launchHost) LocalPath(path string) string {
 }
 
 // Script returns the text of a script on the node: a text file that starts with "#!". It returns "" for any other file, for one
-// that cannot be read, and for a relative path.
-func (h launchHost) Script(file string) string {
+// that cannot be opened, and for a relative path. The error is that of reading a file which starts like a script.
+func (h launchHost) Script(file string) (string, error) {
 	if !path.IsAbs(file) {
-		return ""
+		return "", nil
 	}
 	f, err := h.files.root.Open(h.files.pathInRoot(file))
 	if err != nil {
-		return ""
+		return "", nil
 	}
 	defer f.Close()
 	var head [2]byte
 	if _, err := io.ReadFull(f, head[:]); err != nil || string(head[:]) != "#!" { // do not read all of a large binary
-		return ""
+		return "", nil
 	}
-	text, _ := h.Read(file)
+	text, err := h.Read(file)
 	if slices.Contains(text, 0) { // a NUL byte shows that the script has an embedded binary
-		return ""
+		return "", nil
 	}
-	return string(text)
+	return string(text), err
 }
 
 // Version returns the Kubernetes version in a binary of the node, without running it, or "" if the binary has none. A relative
@@ -273,3 +274,8 @@ type pathlessError struct{ err *input.Error }
 
 func (p pathlessError) Error() string { return "it " + p.err.Message }
 func (p pathlessError) Unwrap() error { return p.err }
+
+// Is makes an error about one of ckpt's limits match launch.ErrPastLimit.
+func (p pathlessError) Is(target error) bool {
+	return target == launch.ErrPastLimit && input.IsPastLimit(p.err)
+}

@@ -202,7 +202,7 @@ func TestLaunchGaps(t *testing.T) {
 		"unknown wrapper":           {[]layer{wrapped, booted}, gap.Config, "runs /w"},
 		"computed flags":            {[]layer{wrapped, {"w": "#!/bin/sh\nexec \"$@\" $(cat /flags)"}}, gap.Config, "runs /w"},
 		"branches that differ":      {[]layer{wrapped, {"w": "#!/bin/sh\nt && exec \"$@\" --v=2\nexec \"$@\""}}, gap.Config, "runs /w"},
-		"recursive wrapper":         {[]layer{wrapped, {"w": "#!/bin/sh\n/w; /w; \"$@\""}}, gap.Config, "runs /w"},
+		"recursive wrapper":         {[]layer{wrapped, {"w": "#!/bin/sh\n/w; /w; \"$@\""}}, gap.Config, "32 wrappers and scripts"},
 		"container":                 {[]layer{service("kubelet", "ExecStart=/bin/docker run image kubelet")}, gap.Release, "binary was not found"},
 		"PATH with a default":       {[]layer{wrapped, {"w": "#!/bin/sh\n: \"${PATH:=/usr/bin}\"\nexec kubelet --config=/etc/k.yaml"}}, gap.Config, "runs /w"},
 		"binary that may be unused": {[]layer{booted}, gap.Release, "nothing shows"},

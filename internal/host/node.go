@@ -156,6 +156,7 @@ func readerThrough(root *input.Reader, opts Options) *reader {
 // that is wrapped in recordOrReplay. When its archive is read later, that result is used, and the step does not run.
 func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.readSlowInput()
+	addLimitGap := r.watchLimits()
 	r.snap.Input.Gates = r.opts.Gates
 	r.snap.Input.Only = r.opts.Only
 	// A simulation of the whole kubelet only warns about unknown configuration fields, as a real kubelet does.
@@ -167,6 +168,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	// rule out such a report has to test SOS too.
 	r.snap.Live = exists(r.files.root, "/proc/self")
 	r.snap.SOS = isDir(r.files.root, "/sos_commands")
+	r.snap.BrokenLink = recordOrReplay(r, &r.facts.BrokenLink, r.findBrokenLink)
 	if err := r.chooseReleases(); err != nil {
 		return nil, err
 	}
@@ -207,6 +209,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.dropInvalidPodNames()
 	r.readStoppedDevicePods(ctx)
 	r.readOutage(ctx)
+	addLimitGap()
 	crossChecker{r.snap, r.files, r.opts}.crossCheck()
 	return r.snap, nil
 }

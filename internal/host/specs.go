@@ -40,7 +40,7 @@ func (r *reader) addStaticSpecs(evidence inventory.Evidence) {
 	static := recordOrReplay(r, &r.facts.StaticPods, func() inventory.StaticPods {
 		return staticPodReader{r.snap, r.files, r.loggedPods}.readStaticPods(evidence)
 	})
-	r.snap.Specs.ManifestDir = static.Dir
+	r.snap.Specs.ManifestDir, r.snap.Specs.InvalidManifests = static.Dir, static.Invalid
 	if r.snap.InstalledSettings().Unreadable { // staticPodPath and staticPodURL are then unknown
 		r.snap.Specs.ManifestDir = inventory.DirUnknown
 	}

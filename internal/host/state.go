@@ -15,6 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
@@ -40,6 +41,30 @@ func (r *reader) readState() {
 	r.snap.Input.Cache = new(startup.Cache)
 	r.snap.Input.Backups = r.readCPUStateBackups()
 	r.checkKubeletDir()
+}
+
+// findBrokenLink looks for a link without a target among the directories that a starting kubelet creates. The kubelet exits if it
+// cannot create one. A copy of a node often lacks the target of a link, so there only the directory with the state files counts.
+func (r *reader) findBrokenLink() node.BrokenLink {
+	dirs := []string{r.snap.Dir}
+	if r.snap.Live && !r.snap.SOS {
+		for _, name := range []string{"pods", "plugins", "plugins_registry", "pod-resources"} {
+			dirs = append(dirs, path.Join(r.snap.Dir, name))
+		}
+		dirs = append(dirs, path.Dir(kubeletSocket))
+	}
+	for _, dir := range dirs {
+		if _, err := r.files.stat(dir); input.ReasonOf(err) == input.DanglingLink {
+			return node.BrokenLink{Dir: dir, Target: secret.Path(input.MissingTarget(err))}
+		}
+	}
+	return node.BrokenLink{}
+}
+
+// isBehindBrokenLink reports whether a path of the node is below a link without a target. Such a path is not simply missing, because
+// it may come back with the target.
+func isBehindBrokenLink(snap *node.Snapshot, name string) bool {
+	return snap.BrokenLink.Dir != "" && isWithin(name, snap.BrokenLink.Dir)
 }
 
 // readStateFiles reads each state file once, and returns when the device manager's file was written.
@@ -68,6 +93,8 @@ func (r *reader) readStateFiles() (devicesWritten time.Time) {
 			in.Files[name] = blob
 		case input.ReasonOf(err) == input.Directory:
 			in.Directories[name] = true
+		case isBehindBrokenLink(r.snap, f.Path(in.RootDir)):
+			r.snap.Gaps.Add(gap.StateFile, f.Path(in.RootDir), errors.New(r.snap.BrokenLink.String()))
 		case input.IsAbsent(err): // the kubelet finds no file either
 		default:
 			r.snap.Gaps.Add(gap.StateFile, f.Path(in.RootDir), err)

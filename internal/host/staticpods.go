@@ -2,6 +2,7 @@ package host
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"reflect"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
 )
@@ -24,6 +26,12 @@ const maxStaticPods = 256
 type staticManifest struct {
 	spec    *inventory.Spec
 	written time.Time
+}
+
+// manifestFiles are the files of the kubelet's staticPodPath.
+type manifestFiles struct {
+	valid   map[node.Pod][]staticManifest // by the name that the kubelet gives their pod
+	invalid []invalidFile
 }
 
 // staticPodReader reads the manifests of static pods, and matches them with the node's pods.
@@ -45,7 +53,7 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 	uids, allIdentified := r.staticPodUIDs(evidence)
 	mayTrustDir := allIdentified && r.missingManifestStopsPod()
 	anyLeftOut := false
-	for name, copies := range manifests {
+	for name, copies := range manifests.valid {
 		manifest := copies[0]
 		differs := func(other staticManifest) bool { return !reflect.DeepEqual(other.spec, manifest.spec) }
 		if slices.ContainsFunc(copies, differs) { // such as a backup of the manifest with other resources
@@ -71,6 +79,9 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 		static.Dir = dirState
 	} else {
 		static.Dir = inventory.DirUnknown
+	}
+	if dirState == inventory.DirRead { // otherwise a file that was not read may have a valid manifest for the same pod
+		static.Invalid = r.matchInvalidFiles(manifests, uids, evidence)
 	}
 	slices.SortFunc(static.Specs, func(a, b inventory.Spec) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Namespace, b.Namespace))
@@ -164,33 +175,37 @@ func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, e
 	return uid, inventory.Unedited
 }
 
-// readStaticManifests returns the valid manifests of static pods, by the name that the kubelet gives their pod. It returns
-// none if there are too many, or if they are too large together.
+// readStaticManifests returns the manifests of static pods. It returns none if there are too many, or if they are too large
+// together.
 //
 // The second result is DirRead if every manifest was read, and DirMissing if the kubelet has no such directory. It is
 // DirUnknown if there may be manifests that were not read.
-func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, inventory.ManifestDir) {
+func (r staticPodReader) readStaticManifests() (manifestFiles, inventory.ManifestDir) {
 	staticPodPath := r.snap.Source.StaticPodPath()
 	if staticPodPath == "" && !r.snap.Gaps.Has(gap.Config) {
-		return nil, inventory.DirMissing
+		return manifestFiles{}, inventory.DirMissing
 	}
 	// The path is relative, or it is empty because the configuration is not known.
 	if !path.IsAbs(staticPodPath) {
-		return nil, inventory.DirUnknown
+		return manifestFiles{}, inventory.DirUnknown
 	}
 	info, err := r.files.stat(staticPodPath)
 	if IsMissing(err) {
-		return nil, inventory.DirMissing
+		return manifestFiles{}, inventory.DirMissing
 	}
 	if err != nil {
-		return nil, inventory.DirUnknown
+		return manifestFiles{}, inventory.DirUnknown
 	}
 	if !info.IsDir() { // the setting may name a single file
 		return r.parseManifests([]string{staticPodPath})
 	}
 	names, err := r.files.names(staticPodPath) // without hidden files, which the kubelet skips too
-	if err != nil || len(names) > maxStaticPods {
-		return nil, inventory.DirUnknown
+	if err != nil {
+		return manifestFiles{}, inventory.DirUnknown
+	}
+	if len(names) > maxStaticPods {
+		r.files.reportLimit(staticPodPath, fmt.Errorf("it has %d manifests, and the limit is %d", len(names), maxStaticPods))
+		return manifestFiles{}, inventory.DirUnknown
 	}
 	paths := make([]string, len(names))
 	for i, name := range names {
@@ -199,16 +214,16 @@ func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, i
 	return r.parseManifests(paths)
 }
 
-// parseManifests reads the files with these paths, and returns the valid manifests of static pods among them, by the name that
-// the kubelet gives their pod. The second result is DirRead, or DirUnknown if a file could not be read.
+// parseManifests reads the files with these paths, and returns them as manifests. The second result is DirRead, or DirUnknown
+// if a file could not be read.
 //
 // If the files are too large together, it returns no manifest at all, because an unread file may contradict one that was read.
-func (r staticPodReader) parseManifests(paths []string) (map[node.Pod][]staticManifest, inventory.ManifestDir) {
+func (r staticPodReader) parseManifests(paths []string) (manifestFiles, inventory.ManifestDir) {
 	files := *r.files.root
 	files.Limit = inventory.MaxManifest
 	// Only a state file can be caught between two writes of the kubelet, so a manifest is never read again.
 	files.IsMidUpdate = nil
-	found := map[node.Pod][]staticManifest{}
+	found := manifestFiles{valid: map[node.Pod][]staticManifest{}}
 	dirState := inventory.DirRead
 	totalSize := 0
 	for _, file := range paths {
@@ -222,11 +237,21 @@ func (r staticPodReader) parseManifests(paths []string) (map[node.Pod][]staticMa
 		// The size is counted with YAML aliases expanded, because they can make a small file very large.
 		size, err := yamldoc.ExpandedSize(content.Bytes)
 		totalSize += size
-		if err != nil || totalSize > inventory.MaxManifest {
-			return nil, inventory.DirUnknown
+		if totalSize > inventory.MaxManifest {
+			err = fmt.Errorf("the limit for all manifests of static pods is %d MiB", inventory.MaxManifest>>20)
+		}
+		if err != nil {
+			r.files.reportLimit(file, err)
+			return manifestFiles{}, inventory.DirUnknown
 		}
 		spec, err := inventory.ParseStaticPod(content.Bytes, r.snap.Settings())
-		if err != nil { // the file was read, but is not a valid manifest, so dirState stays as it is
+		if inventory.IsPastLimit(err) {
+			r.files.reportLimit(file, secret.ParseError(err))
+			dirState = inventory.DirUnknown
+			continue
+		}
+		if err != nil {
+			found.invalid = append(found.invalid, invalidFile{path: file, content: content, err: err})
 			continue
 		}
 		if r.snap.Vendor.PartitionsWorkloads() {
@@ -234,7 +259,7 @@ func (r staticPodReader) parseManifests(paths []string) (map[node.Pod][]staticMa
 		}
 		name := node.Pod{Namespace: spec.Namespace, Name: spec.Name + "-" + r.snap.Name} // the kubelet appends the node's name
 		if isValidPodName(name) {
-			found[name] = append(found[name], staticManifest{spec, content.Written})
+			found.valid[name] = append(found.valid[name], staticManifest{spec, content.Written})
 		}
 	}
 	return found, dirState

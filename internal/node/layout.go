@@ -195,3 +195,11 @@ func IsUnitFile(file string) bool {
 	isDropIn := strings.HasSuffix(path.Dir(file), "service.d") && path.Ext(file) == ".conf"
 	return strings.Contains(file, "/systemd/") && (isDropIn || path.Ext(file) == ".service")
 }
+
+// BrokenLink is a directory that the kubelet needs, and whose path leads through a symbolic link to a target that does not exist.
+// The zero value means that there is no such directory.
+type BrokenLink struct{ Dir, Target string }
+
+func (l BrokenLink) String() string {
+	return l.Dir + " leads through a symbolic link to " + l.Target + ", which does not exist"
+}

@@ -43,6 +43,8 @@ type Snapshot struct {
 	// HostDir is the path by which this process reaches Dir. NoDir is set if that directory does not exist.
 	HostDir string
 	NoDir   bool
+	// BrokenLink is set if Dir, or another directory that the kubelet needs, is a link without a target.
+	BrokenLink BrokenLink
 	// Resealed names the state files that are still as ckpt fix --reseal wrote them.
 	Resealed []string
 	// AwaitsTalos says for a state file whether Talos has yet to check it after the last boot or change of settings. A file

@@ -102,7 +102,7 @@ type Action struct {
 type Gap struct {
 	// Part is what is unknown: "release", "model" (how this kubelet behaves), "configuration",
 	// "machine", "cpu-topology", "numa-memory", "state-file", "cgroups", "running-pods",
-	// "devices", "runtime" or "admission".
+	// "devices", "runtime", "admission" or "limit" (an input is too large to read).
 	Part    string
 	Path    string // on the node; may be empty
 	Message string

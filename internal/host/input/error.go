@@ -152,6 +152,14 @@ func inRootError(path string, err error) *Error {
 // errSwapped means that a file was replaced by a symbolic link between its lookup and its opening. Reader.open then starts again.
 var errSwapped = errors.New("replaced by a symbolic link while it was opened")
 
+// MissingTarget returns the target of the symbolic link that err is about, or "" unless its reason is DanglingLink.
+func MissingTarget(err error) string {
+	if dangling, ok := errors.AsType[*danglingError](err); ok {
+		return dangling.target
+	}
+	return ""
+}
+
 // danglingError means that a path leads through a symbolic link whose target does not exist. It wraps ENOENT.
 type danglingError struct {
 	target string // the link's target, as it is written in the link

@@ -32,3 +32,17 @@ func (q *quota) charge(bytes int) {
 		q.used += bytes
 	}
 }
+
+// IsPastLimit reports whether err says that a file or directory was not read because of one of ckpt's own limits, although it may
+// be in order. That includes a file that an archive has, and that was not kept in memory.
+func IsPastLimit(err error) bool {
+	reason := ReasonOf(err)
+	return reason == TooLarge || reason == TooManyFiles || IsGap(err)
+}
+
+// reportLimit passes err to r.OnLimit if it is about a limit.
+func (r *Reader) reportLimit(err error) {
+	if r.OnLimit != nil && err != nil && IsPastLimit(err) {
+		r.OnLimit(err)
+	}
+}

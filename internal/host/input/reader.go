@@ -42,6 +42,9 @@ type Reader struct {
 	// Tap records what is read, or replays such a recording; nil: neither.
 	Tap Tap
 
+	// OnLimit is called with each error of a file or a listing for which [IsPastLimit] is true. It may be nil.
+	OnLimit func(error)
+
 	// SkipCompanions leaves the companion files of macOS out of all listings; see IsCompanion.
 	SkipCompanions bool
 
@@ -79,6 +82,7 @@ func (r *Reader) ReadFile(path string, buf []byte) (Contents, error) {
 	}
 	for reads := 1; ; reads++ {
 		contents, err := r.readFile(path, buf)
+		r.reportLimit(err)
 		if err != nil || reads == maxReads || !r.isMidUpdate(path, contents) {
 			return contents, err
 		}

@@ -2,6 +2,7 @@ package launch
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -178,9 +179,10 @@ const maxWrapperWords = 200
 // that is "kubelet", and for a script it is every command in the script. If c is neither, the result is c itself.
 //
 // A script may call itself, so the work is limited. Once more than maxSteps wrappers and scripts of this service have been
-// unwrapped, c is returned as it is.
+// unwrapped, c is returned as it is, and a gap is added.
 func (l *launch) unwrapCommand(c command) []command {
 	if l.unwrapSteps > maxSteps {
+		l.addLimitGap(c.argv[0].File, fmt.Errorf("the limit for a service is %d wrappers and scripts", maxSteps))
 		return []command{c}
 	}
 	if slices.Contains(transparentWrappers, c.baseName()) {
@@ -200,6 +202,9 @@ func (l *launch) unwrapCommand(c command) []command {
 	l.unwrapSteps++
 	sh := shell.New(c.env, args, l.readSourcedFile)
 	sh.Run(script.Text, script.File)
+	if err := sh.LimitError(); err != nil {
+		l.addLimitGap(script.File, err)
+	}
 	var all []command
 	env := sh.Vars() // every command gets the variables as they are at the end of the script, and not at its own line
 	for _, inner := range sh.Commands {
@@ -259,7 +264,7 @@ func (l *launch) scriptOf(c command) (script word, args []word) {
 		return l.scriptOfShell(c.argv[1:])
 	}
 	file := l.lookPath(c)
-	text := l.host.Script(file)
+	text := l.readScript(file)
 	if !slices.Contains(shells, interpreterOf(text)) {
 		return word{}, nil
 	}
@@ -287,8 +292,8 @@ func (l *launch) scriptOfShell(shellArgs []word) (script word, args []word) {
 			return arg, rest
 		default:
 			file := l.absolutePath(arg.Text)
-			text, _ := l.host.Read(file)
-			return word{Text: string(text), File: file}, rest
+			text, _ := l.readProgram(file)
+			return word{Text: text, File: file}, rest
 		}
 	}
 	return word{}, nil
@@ -312,6 +317,9 @@ func interpreterOf(script string) string {
 func (l *launch) readSourcedFile(file string) (string, bool) {
 	l.sourced = append(l.sourced, file)
 	blob, err := l.host.Read(file)
+	if errors.Is(err, ErrPastLimit) {
+		l.addLimitGap(file, err)
+	}
 	if errors.Is(err, systemd.ErrMissing) && !l.partialCopy {
 		return "", true
 	}

@@ -152,6 +152,9 @@ func (l *launch) mayName(c command, operand, target string) bool {
 	if operand == "" {
 		return false
 	}
+	if c.scripted && strings.Count(operand, ",") >= maxChoices { // matchesGlob tries only the first choices in braces
+		return true
+	}
 	operand = path.Clean(operand)
 	isRelative := !path.IsAbs(operand) && !strings.HasPrefix(operand, shell.Unknown)
 	if isRelative && c.scripted { // the script may have changed its directory
@@ -250,13 +253,15 @@ func mayReachDeletion(c command, name string) bool {
 
 var recursiveFlag = lazyregexp.New(`^(-[a-z]*[rR][a-z]*|--recursive)$`)
 
+// maxChoices bounds the choices between the braces of a pattern that are tried.
+const maxChoices = 32
+
 // matchesGlob reports whether name matches a shell pattern. Besides the wildcards of path.Match, it understands one pair of
 // braces, as in {cpu,memory}_manager_state.
 func matchesGlob(pattern, name string) bool {
 	// Without braces, before is the whole pattern, and the only choice is "".
 	before, rest, _ := strings.Cut(pattern, "{")
 	choices, after, _ := strings.Cut(rest, "}")
-	const maxChoices = 32
 	return slices.ContainsFunc(strings.SplitN(choices, ",", maxChoices), func(choice string) bool {
 		ok, _ := path.Match(before+choice+after, name)
 		return ok

@@ -51,12 +51,12 @@ func (l *launch) unfollowedScript(c command) word {
 	}
 	if !interpreter().MatchString(c.baseName()) {
 		file := l.lookPath(c)
-		return word{Text: l.host.Script(file), File: file}
+		return word{Text: l.readScript(file), File: file}
 	}
 	for _, arg := range c.argv[1:] {
 		file := l.absolutePath(arg.Text)
-		if text, err := l.host.Read(file); err == nil {
-			return word{Text: string(text), File: file}
+		if text, ok := l.readProgram(file); ok {
+			return word{Text: text, File: file}
 		}
 	}
 	return word{}

@@ -40,12 +40,15 @@ type Host interface {
 	// LocalPath returns where a path of the node is for this process, with links resolved, or "" if it cannot be resolved.
 	LocalPath(path string) string
 	// Script returns the text of a file that starts with "#!", or "" for any other file.
-	Script(path string) string
+	Script(path string) (string, error)
 	// Version returns the Kubernetes version in a binary, as [ScanVersion] finds it.
 	Version(path string) (string, error)
 	// Listening returns since when a kubelet has been listening in its directory dir, or the zero time if none listens there.
 	Listening(dir string) time.Time
 }
+
+// ErrPastLimit matches an error of a Host for a file that is past one of ckpt's own limits.
+var ErrPastLimit = errors.New("past a limit")
 
 // Result is how a node launches its kubelet.
 type Result struct {
@@ -146,6 +149,34 @@ func (l *launch) addNotUnderstoodGap(file string, err error) {
 }
 
 const giveFlags = "give the kubelet's flags with --kubelet-flags"
+
+// addLimitGap records that ckpt has not followed all that the service runs, because file is past the limit that err names. The
+// part that was left out may change the kubelet's flags, or delete a state file. It adds nothing to an earlier gap.
+func (l *launch) addLimitGap(file string, err error) {
+	if !l.Gaps.Has(gap.Config) {
+		file = l.printablePath(file)
+		l.addNotUnderstoodGap(file, &systemd.Error{File: file, Err: err})
+	}
+}
+
+// readScript returns the text of a file that starts with "#!", or "" for any other file. It adds a gap if the script is past a limit.
+func (l *launch) readScript(file string) string {
+	text, err := l.host.Script(file)
+	if errors.Is(err, ErrPastLimit) {
+		l.addLimitGap(file, err)
+	}
+	return text
+}
+
+// readProgram returns the text of a file that a shell or an interpreter is told to run, and whether the file could be read. It adds a
+// gap if the file is past a limit.
+func (l *launch) readProgram(file string) (text string, ok bool) {
+	blob, err := l.host.Read(file)
+	if errors.Is(err, ErrPastLimit) {
+		l.addLimitGap(file, err)
+	}
+	return string(blob), err == nil
+}
 
 // readRequired returns the text of a file that the command line depends on. If it cannot be read, it adds a gap and
 // returns "".

@@ -47,11 +47,11 @@ func (u uniform) Names(dir string) ([]string, error) {
 	return nil, systemd.ErrMissing
 }
 
-func (u uniform) Script(path string) string {
+func (u uniform) Script(path string) (string, error) {
 	if path != "/w" {
-		return ""
+		return "", nil
 	}
-	return "#!/bin/sh\n" + u.text
+	return "#!/bin/sh\n" + u.text, nil
 }
 
 func (uniform) Link(string) string               { return "" }

@@ -58,10 +58,12 @@ func (l launch) chooseService(running []process) (*launch, *process) {
 		l.addGap(err.File, err)
 	}
 	l.Gaps = slices.Clip(l.Gaps) // each candidate is a copy of l, and must not append to a shared array
-	candidates := l.systemdServices(units, running, mayLaunch().MatchString)
+	wanted := mayLaunch().MatchString
+	candidates := l.systemdServices(units, running, wanted)
 	if len(candidates) == 0 && l.host.Exists(node.StateDir) {
 		// The directory suggests that the node has a kubelet. Its service may have an unusual name, so try all enabled services.
-		candidates = l.systemdServices(units, running, units.Enabled)
+		wanted = units.Enabled
+		candidates = l.systemdServices(units, running, wanted)
 	}
 	if len(candidates) == 0 {
 		candidates = l.openRCServices()
@@ -75,6 +77,10 @@ func (l launch) chooseService(running []process) (*launch, *process) {
 	if len(candidates) > 1 && candidates[0].rank == candidates[1].rank {
 		best.addNotUnderstoodGap("", fmt.Errorf("both %s and %s start a kubelet", candidates[0].name, candidates[1].name))
 		best.ManualStop = fmt.Sprintf("stop %s and %s", candidates[0].name, candidates[1].name)
+	}
+	// A service that was not examined could have the same rank or a higher one, unless the best one runs the kubelet.
+	if candidates[0].rank != active && len(servicesNamed(units, wanted)) > maxServices {
+		best.addNotUnderstoodGap("", fmt.Errorf("more than %d services may start a kubelet, which is ckpt's limit", maxServices))
 	}
 	return best, processOf(best.Service, running)
 }
@@ -126,7 +132,7 @@ func (l launch) systemdServices(units *systemd.Units, running []process, wanted 
 // servicesToExamine returns the names of the systemd services in which to look for the kubelet. They are the first maxServices
 // that wanted accepts, kubelet.service if it is enabled, and the service of each running kubelet process.
 func servicesToExamine(units *systemd.Units, running []process, wanted func(name string) bool) []string {
-	names := slices.DeleteFunc(units.Services(), func(name string) bool { return !wanted(name) })
+	names := servicesNamed(units, wanted)
 	names = names[:min(len(names), maxServices)]
 	if !slices.Contains(names, kubeletService) && units.Enabled(kubeletService) {
 		names = append(names, kubeletService)
@@ -137,6 +143,11 @@ func servicesToExamine(units *systemd.Units, running []process, wanted func(name
 		}
 	}
 	return names
+}
+
+// servicesNamed returns the names of the systemd services that wanted accepts.
+func servicesNamed(units *systemd.Units, wanted func(name string) bool) []string {
+	return slices.DeleteFunc(units.Services(), func(name string) bool { return !wanted(name) })
 }
 
 // standardTool matches the path of a program in /bin, /sbin, /usr/bin or /usr/sbin whose name has no dot, so not cleanup.sh.

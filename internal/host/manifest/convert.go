@@ -49,6 +49,11 @@ func storeFacts(v Facts) storedFacts {
 		StartedAsConfigured: v.StartedAsConfigured,
 		RegularContainers:   v.RegularContainers,
 		AwaitsTalos:         v.AwaitsTalos,
+		PastLimit:           v.PastLimit,
+		BrokenLink:          storedLink(v.BrokenLink),
+		InvalidManifests: collections.MapSlice(v.StaticPods.Invalid, func(m inventory.InvalidManifest) storedInvalidManifest {
+			return storedInvalidManifest(m)
+		}),
 	}
 }
 
@@ -66,7 +71,7 @@ func loadFacts(s storedFacts) Facts {
 		PluginSockets: s.PluginSockets,
 		Cgroups:       loadCgroups(s.Cgroups),
 		ClaimEvidence: loadClaimEvidence(s.ClaimEvidence),
-		StaticPods:    inventory.StaticPods{Specs: collections.MapSlice(s.StaticPods, loadSpec), Dir: s.ManifestDir},
+		StaticPods:    loadStaticPods(s),
 		Since:         startup.Changes{Config: s.ChangedConfig, Binary: s.ChangedBinary},
 		ListedPods:    collections.MapSlice(s.ListedPods, loadSpec),
 		DeviceNodes:   s.DeviceNodes,
@@ -74,7 +79,15 @@ func loadFacts(s storedFacts) Facts {
 		StartedAsConfigured: s.StartedAsConfigured,
 		RegularContainers:   s.RegularContainers,
 		AwaitsTalos:         s.AwaitsTalos,
+		PastLimit:           s.PastLimit,
+		BrokenLink:          node.BrokenLink(s.BrokenLink),
 	}
+}
+
+func loadStaticPods(s storedFacts) inventory.StaticPods {
+	loadInvalid := func(m storedInvalidManifest) inventory.InvalidManifest { return inventory.InvalidManifest(m) }
+	return inventory.StaticPods{Specs: collections.MapSlice(s.StaticPods, loadSpec), Dir: s.ManifestDir,
+		Invalid: collections.MapSlice(s.InvalidManifests, loadInvalid)}
 }
 
 func storeCgroups(v node.ReservedCgroups) storedCgroups {

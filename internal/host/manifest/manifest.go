@@ -78,6 +78,9 @@ type Facts struct {
 	// StartedAsConfigured is set if the running kubelet started with the binary, flags and configuration that were collected.
 	StartedAsConfigured bool
 	AwaitsTalos         map[string]bool // see node.Snapshot
+	// PastLimit says which input of the node was past which of ckpt's limits. It is "" if none was.
+	PastLimit  string
+	BrokenLink node.BrokenLink
 }
 
 // Encode returns m in the current format.

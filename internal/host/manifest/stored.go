@@ -54,6 +54,21 @@ type storedFacts struct {
 
 	RegularContainers map[string][]string `json:"regularContainers,omitzero"`
 	AwaitsTalos       map[string]bool     `json:"awaitsTalos,omitzero"`
+
+	PastLimit        string                  `json:"pastLimit,omitzero"`
+	BrokenLink       storedLink              `json:"brokenLink,omitzero"`
+	InvalidManifests []storedInvalidManifest `json:"invalidManifests,omitzero"`
+}
+
+type storedLink struct {
+	Dir    string `json:"dir"`
+	Target string `json:"target"`
+}
+
+type storedInvalidManifest struct {
+	Pod  string `json:"pod"`
+	File string `json:"file"`
+	Why  string `json:"why"`
 }
 
 type storedIndex struct {

@@ -20,6 +20,7 @@
 package shell
 
 import (
+	"fmt"
 	"maps"
 	"regexp"
 	"strings"
@@ -115,6 +116,14 @@ func (s *Shell) spendBudget(size int) bool {
 		return false
 	}
 	return true
+}
+
+// LimitError returns an error if the shell has reached the limit on its work, and otherwise nil.
+func (s *Shell) LimitError() error {
+	if s.budget >= 0 {
+		return nil
+	}
+	return fmt.Errorf("the limit for a script is %d MiB, with what it sources and expands", maxBytes>>20)
 }
 
 // Run evaluates a script without executing anything: it sets variables, and appends the script's commands to s.Commands. file

@@ -63,6 +63,9 @@ func (r *reader) nodeMemory(dir string) (uint64, error) {
 func (r *reader) readHugepages(dir string) ([]machine.Hugepages, error) {
 	const maxPageSizes = 64
 	names, err := readNames(r.sys, dir, maxPageSizes, func(string) bool { return true })
+	if _, tooMany := errors.AsType[*TooManyError](err); tooMany {
+		return nil, err
+	}
 	if err != nil {
 		return nil, nil
 	}

@@ -33,6 +33,7 @@ var (
 		"run ckpt fix; if it cannot rebuild the file, put a copy back or restart these pods"}
 	FileDeleted   = Row{"state-file-deleted", Warning, "%s %s %s before the kubelet starts", "remove that command: running pods lose their assignments with the file"}
 	ServiceMasked = Row{"service-masked", Error, "%s is masked, so systemd does not start it", "unmask the unit"}
+	BrokenLink    = Row{"directory-link-broken", Error, "%s", "bring back the target of the link, or correct the link"}
 	EntryMissing  = Row{"state-entry-missing", Warning, "%s does not list all assignments of pods: %s",
 		"run ckpt fix; if it cannot rebuild the entries, restart these pods"}
 	ResizeCrash = Row{"resize-crash", Warning, "with cgroupsPerQOS false, this kubelet crashes if a pod is running that %s does not list",
@@ -46,6 +47,7 @@ var (
 	PodUnpinned         = Row{"pod-unpinned", Warning, "the kubelet reads the request of a waiting container as zero: %s", "recreate these pods"}
 	StaticPodReplaced   = Row{"static-pod-replaced", Warning, "static pods get a new UID with each release or edit: %s", "move their manifests away before the kubelet changes, and back afterwards"}
 	ManifestsMissing    = Row{"manifests-missing", Warning, "the kubelet finds no directory at staticPodPath, and stops its static pods: %s", "correct staticPodPath"}
+	ManifestInvalid     = Row{"manifest-invalid", Warning, "the kubelet stops static pod %s, because its manifest is invalid: %s", "correct the manifest"}
 	InitMemory          = Row{"init-memory-taken", Warning, "the kubelet reserves memory for completed init containers again, and too little is free: %s", "run ckpt fix"}
 	MemoryInUse         = Row{"memory-in-use", Warning, "pods use %s, but the reservations and the eviction threshold leave them only %s", "reserve less memory, or move pods to other nodes"}
 	ReservedCgroup      = Row{"reserved-cgroup-unusable", Error, "%s", "create the cgroup with all controllers, or stop enforcing the reservation"}

@@ -83,7 +83,7 @@ func (an answerer) restartNotes() (notes []string) {
 	}
 	noteIfAny("the kubelet restarts static pods, "+whyRestarted+": ", holdersOf(outcome.Replaced))
 	if an.Node.Specs.ManifestDir == inventory.DirRead {
-		noteIfAny("the kubelet stops static pods that have no valid manifest: ", podsLackingManifest(an.pods()))
+		noteIfAny("the kubelet stops static pods that have no valid manifest: ", an.podsWithDeletedManifest())
 	}
 	if outcome.Restarts.All {
 		return append(notes, "the kubelet restarts all containers, because 1.31 changed how they are compared with their specs")

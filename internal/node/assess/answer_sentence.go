@@ -115,7 +115,7 @@ func (an answerer) unknownSentence(g *gap.Gap, basis Basis) string {
 		return " will accept these files" + with + ", but it is unknown whether they fit the machine."
 	case gap.Admission:
 		return an.startPhrase(basis) + ", but may reject some pods, so the outcome is unknown."
-	case gap.Pods, gap.Runtime:
+	case gap.Pods, gap.Runtime, gap.Limit:
 		return an.startPhrase(basis) + ", but it is unknown whether pods keep their CPUs, memory and devices."
 	case gap.Devices:
 		return an.goodSentence(basis, "CPUs and memory") + " It is unknown whether pods keep their devices."
@@ -260,6 +260,8 @@ func subjectOf(p Problem) string {
 		return "the machine"
 	case isOneOf(p.Problem, finding.ServiceMasked):
 		return "its service"
+	case isOneOf(p.Problem, finding.BrokenLink):
+		return "its directory"
 	case isOneOf(p.Problem, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory), !isAboutStateFile:
 		return "its settings"
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -125,6 +126,7 @@ func wordProblems(a *Answer) Wording {
 		if n := a.scenario.Node; n.Running.HasRunningPods() || hasAssignments(n) {
 			w.Notes = append(w.Notes, a.Gap.Next)
 		}
+	case a.hasFound(finding.BrokenLink): // the gap would only repeat that problem
 	case a.Gap != nil && !isSuperseded:
 		w.Notes = append(w.Notes, uncheckedNote(a.Gap))
 	}

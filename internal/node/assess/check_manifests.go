@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -40,6 +41,36 @@ func (ch missingManifestsCheck) describe(p problem.Problem) Problem {
 func (ch missingManifestsCheck) candidates(problem.Problem) []candidate {
 	set := Action{Kind: Manual, Text: "set staticPodPath to the directory with their manifests"}
 	return []candidate{changing(ch.edit.choosing(set, "staticPodPath"))}
+}
+
+// invalidManifestCheck is for a running static pod whose manifest the kubelet refuses. Nobody stops a pod in that way on purpose.
+type invalidManifestCheck struct{ baseCheck }
+
+// find returns a problem for each such pod. The problem's Arg is the path of the manifest, and its Is says what is wrong.
+func (ch invalidManifestCheck) find() (all []problem.Problem) {
+	if ch.Node.Only != "" {
+		return nil
+	}
+	for _, m := range ch.Node.Specs.InvalidManifests {
+		all = append(all, problem.Problem{Arg: m.File, Is: m.Why, Pods: []startup.Holder{{Pod: m.Pod}},
+			Finding: finding.ManifestInvalid.At(m.File, podName(ch.Node, m.Pod), m.Why)})
+	}
+	return all
+}
+
+func (ch invalidManifestCheck) describe(p problem.Problem) Problem {
+	return Problem{headline: "will stop " + podsPhrase(ch.Node, p.Pods), cause: "the manifest " + p.Arg + " is invalid: " + p.Is}
+}
+
+func (ch invalidManifestCheck) candidates(p problem.Problem) []candidate {
+	return []candidate{changing(Action{Kind: Manual, Text: "correct " + p.Arg})}
+}
+
+// podsWithDeletedManifest returns the static pods that the kubelet stops, apart from those whose manifest is invalid.
+func (ch checker) podsWithDeletedManifest() []startup.Holder {
+	return filter(podsLackingManifest(ch.pods()), func(h startup.Holder) bool {
+		return !slices.ContainsFunc(ch.Node.Specs.InvalidManifests, func(m inventory.InvalidManifest) bool { return m.Pod == h.Pod })
+	})
 }
 
 func podsLackingManifest(inv *inventory.Inventory) (pods []startup.Holder) {

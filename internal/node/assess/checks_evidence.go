@@ -26,7 +26,7 @@ func (ch checker) evidence() evidence { return evidence{ch} }
 // gap returns what ckpt could not find out about the node, if that makes the outcome unknown or may hide more problems.
 // Otherwise it returns nil. Of several gaps, it returns the most basic one.
 func (e evidence) gap() *gap.Gap {
-	if g := cmp.Or(e.crashGap(), e.refusalGap(), e.missingEvidence(), e.reservedCgroupGap()); g != nil {
+	if g := cmp.Or(e.crashGap(), e.refusalGap(), e.missingEvidence(), e.limitGap(), e.reservedCgroupGap()); g != nil {
 		return g
 	}
 	// If pods are known to lose their assignments, further doubts about those pods add nothing.
@@ -75,6 +75,15 @@ func (e evidence) missingEvidence() *gap.Gap {
 		return e.deviceFileGap()
 	}
 	return nil
+}
+
+// limitGap returns a gap if an input is past one of ckpt's limits, and the question is about the whole node. A state file that
+// is past a limit has a gap of its own.
+func (e evidence) limitGap() *gap.Gap {
+	if e.File != "" || e.Node.Only != "" {
+		return nil
+	}
+	return e.Node.Gaps.Find(gap.Limit)
 }
 
 // missingPodEvidence returns a gap if pods may have exclusive CPUs or guaranteed memory that ckpt cannot see, and
@@ -234,7 +243,7 @@ func (e evidence) sparesRunningPods() bool {
 			return false
 		}
 	}
-	hasGap := e.missingEvidence() != nil || e.evictionGap() != nil
+	hasGap := e.missingEvidence() != nil || e.limitGap() != nil || e.evictionGap() != nil
 	return !hasGap && !e.doubtsRunningPods()
 }
 

@@ -101,7 +101,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 			return nil, err
 		}
 		for i, start := range r.Unchanged {
-			r.Unchanged[i] = r.Answers[i].scenario.amendedStartWithoutSettings(start)
+			r.Unchanged[i] = newChecker(r.Answers[i].scenario).amendedStartWithoutSettings(start)
 		}
 	}
 	// Even a brief result needs the report for --strict, which depends on its warnings, and to show mismatches.

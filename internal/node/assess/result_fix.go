@@ -133,7 +133,7 @@ func acceptedLosses(earlier map[string][]startup.Holder, plan *remedy.Plan) map[
 	maps.Copy(accepted, earlier)
 	for _, c := range plan.Changes {
 		switch {
-		case !c.Lossy():
+		case !c.AffectsPods():
 			delete(accepted, c.File)
 		case c.Unread:
 			accepted[c.File] = []startup.Holder{} // not nil: a loss is accepted, but its pods are unknown

@@ -98,10 +98,12 @@ func (e *Effective) Violations(moment Moment, cgroupV1 bool) (faults []Fault) {
 }
 
 // itemFaults checks each item of list, a setting such as registerWithTaints, against the rules in r.ofItems. The faults
-// are reported against the field blamed. Only the first maxItems items are checked.
+// are reported against the field blamed. It stops after maxItemFaults faults.
 func (r *rule) itemFaults(list setting, blamed string) (faults []Fault) {
-	items := list.items()
-	for index, value := range items[:min(len(items), maxItems)] {
+	for index, value := range list.items() {
+		if len(faults) >= maxItemFaults {
+			break
+		}
 		item := list
 		item.value, item.index = value, index
 		for i := range r.ofItems {
@@ -143,8 +145,8 @@ func (r *rule) faultOf(value setting, errorText, blamed string) Fault {
 // textPrefixes removes the prefixes of an error, which only say at which point the kubelet found it.
 var textPrefixes = strings.NewReplacer(invalid, "", noDependencies, "", noKubelet, "", noRun, "", badFlags, "", noLogging, "")
 
-// maxItems is how many items of a list are checked. Real lists have a few.
-const maxItems = 1000
+// maxItemFaults bounds the faults that are reported for the items of one list. Real lists have a few items.
+const maxItemFaults = 1000
 
 // setting is the value of a field, or of one item of it, in the configuration of a kubelet.
 type setting struct {

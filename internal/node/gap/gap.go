@@ -44,6 +44,8 @@ const (
 	Runtime Part = "runtime"
 	// Admission means that ckpt cannot simulate whether the kubelet admits all pods again.
 	Admission Part = "admission"
+	// Limit means that an input is past one of ckpt's own limits, and was not read in full. The answer cannot be good.
+	Limit Part = "limit"
 )
 
 // Gap is one piece of missing evidence.

@@ -97,8 +97,16 @@ const (
 
 // StaticPods are the specs in a kubelet's staticPodPath. The spec of a pod that has never started has no UID.
 type StaticPods struct {
-	Specs []Spec
-	Dir   ManifestDir
+	Specs   []Spec
+	Dir     ManifestDir
+	Invalid []InvalidManifest
+}
+
+// InvalidManifest is the manifest of a running static pod that the kubelet refuses, so that it stops the pod.
+type InvalidManifest struct {
+	Pod  string // its UID
+	File string
+	Why  string // with possible secrets masked
 }
 
 // ManifestDir says what is known of the kubelet's staticPodPath as a whole. Archives store these values.
@@ -118,6 +126,8 @@ type Specs struct {
 	// ManifestDir says whether ByUID includes all static pods. A static pod that has never started has no UID yet, so
 	// its key is "namespace/name".
 	ManifestDir ManifestDir
+	// InvalidManifests are those of running static pods, which therefore have no spec from a manifest.
+	InvalidManifests []InvalidManifest
 	// Listed is set if ByUID includes all pods that the API server has for the node.
 	Listed bool
 	// ListFault says why Listed is false although a list of pods was given. Disputed are the UIDs of the pods on which

@@ -33,10 +33,10 @@ func (ch checker) amendedStart(start startup.Result) startup.Result {
 }
 
 // amendedStartWithoutSettings is like amendedStart, for a start that was simulated without the changes of --set.
-func (s *Scenario) amendedStartWithoutSettings(start startup.Result) startup.Result {
-	snap := *s.Node
+func (ch checker) amendedStartWithoutSettings(start startup.Result) startup.Result {
+	snap := *ch.Node
 	snap.Source, snap.Config = snap.OwnSource, snap.Configured
-	unchanged := &Scenario{Options: s.Options, Node: &snap, Start: start, Find: s.Find}
+	unchanged := &Scenario{Options: ch.Options, Node: &snap, Start: start, Find: ch.Find}
 	unchanged.Settings = nil
 	return newChecker(unchanged).amendedStart(start)
 }

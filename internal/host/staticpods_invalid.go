@@ -1,0 +1,73 @@
+package host
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
+	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
+)
+
+// invalidFile is a file in staticPodPath that the kubelet refuses as a manifest.
+type invalidFile struct {
+	path    string
+	content input.Contents
+	err     error
+}
+
+// nameField finds the value of each key "name" in YAML or JSON that may not parse.
+var nameField = lazyregexp.New(`\bname["']?\s*:\s*["']?([a-z0-9][-a-z0-9.]*)`)
+
+// podNames returns the names of the pods for which the file may be meant. isAnonymous is set if the file is named like a manifest,
+// but its content has no name at all, as after a power cut.
+func (f invalidFile) podNames() (names map[string]bool, isAnonymous bool) {
+	extension := path.Ext(f.path)
+	names = map[string]bool{strings.TrimSuffix(path.Base(f.path), extension): true}
+	matches := nameField().FindAllSubmatch(f.content.Bytes, -1)
+	for _, match := range matches {
+		names[string(match[1])] = true
+	}
+	return names, matches == nil && slices.Contains([]string{".yaml", ".yml", ".json", ".manifest"}, extension)
+}
+
+// matchInvalidFiles returns the running static pods that have an invalid manifest and no valid one, sorted by UID. uids are the
+// UIDs of the node's pods by name. A file that belongs to no running pod is left out, because the kubelet only skips it.
+func (r staticPodReader) matchInvalidFiles(
+	manifests manifestFiles, uids map[node.Pod][]string, evidence inventory.Evidence,
+) (all []inventory.InvalidManifest) {
+	byPod := map[string]inventory.InvalidManifest{}
+	for _, file := range manifests.invalid {
+		if r.hasOutlivedReading(file) {
+			continue
+		}
+		names, isAnonymous := file.podNames()
+		for pod, candidates := range uids {
+			uid := candidates[0] // a running pod comes first
+			lacksManifest := running.IsStaticUID(uid) && evidence.Cgroups[uid] != nil && manifests.valid[pod] == nil
+			_, hasMatch := byPod[uid]
+			isMeant := names[strings.TrimSuffix(pod.Name, "-"+r.snap.Name)] || (isAnonymous && !hasMatch)
+			if lacksManifest && isMeant {
+				byPod[uid] = inventory.InvalidManifest{Pod: uid, File: secret.Path(file.path), Why: secret.Text(file.err.Error())}
+			}
+		}
+	}
+	for _, manifest := range sorted.All(byPod) {
+		all = append(all, manifest)
+	}
+	return all
+}
+
+// hasOutlivedReading reports whether the node's pods still run although a kubelet like the simulated one has started with this file.
+// That kubelet has then accepted the file, or none of the pods depends on it.
+func (r staticPodReader) hasOutlivedReading(file invalidFile) bool {
+	n := r.snap
+	isOtherRelease := len(n.Releases) > 0 && n.Settings().Release != n.Kubelet.Release
+	isSameKubelet := n.Kubelet.Running && n.Since.Config == nil && !n.Since.Binary && !isOtherRelease
+	return isSameKubelet && !file.content.Written.After(lastStart(r.files))
+}
