@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/state/chain"
 	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
@@ -54,7 +55,7 @@ func (s *State[T]) decodeDamaged(f statefile.File) (r reading[T], err error) {
 		r, err = s.decodeDocument(f, best)
 		return r.afterFallingBack(unconfirmed), err
 	case hasVersion:
-		return r, unconfirmedError("version "+best.Version, unconfirmed)
+		return r, unconfirmedError(f, "version "+best.Version, unconfirmed)
 	case len(f.Intact()) > 0 || importErr == errNoExport:
 		return r, s.whyUnreadable(f)
 	case importErr != nil:
@@ -62,7 +63,7 @@ func (s *State[T]) decodeDamaged(f statefile.File) (r reading[T], err error) {
 	case s.options.StartEmpty:
 		return reading[T]{value: imported}.afterFallingBack(unconfirmed), nil
 	}
-	return r, unconfirmedError("the export", unconfirmed)
+	return r, unconfirmedError(f, "the export", unconfirmed)
 }
 
 // bestVersion returns the newest version that this program knows, and whose JSON in a damaged file is proved by a checksum.
@@ -124,20 +125,37 @@ func (s *State[T]) unconfirmedMembers(f statefile.File, rebuilt []chain.Document
 }
 
 // unconfirmedError is for a file whose only intact part may lack data.
-func unconfirmedError(intactPart string, members []string) error {
+func unconfirmedError(f statefile.File, intactPart string, members []string) error {
+	isInFile := func(version string) bool { return strings.HasPrefix(members[0], version) }
+	if !slices.ContainsFunc(f.Names(), isInFile) { // the file may never have had that version
+		return fmt.Errorf("%w: only %s is intact, and it may lack some of the stored data", ErrDamaged, intactPart)
+	}
 	return fmt.Errorf("%w: only %s is intact, and it cannot confirm the data in %q", ErrDamaged, intactPart, listMembers(members))
 }
 
-// hasMisnamedVersion reports whether the old program's file has a Checksummed version whose name is damaged. The file then looks like
-// an intact file with only the older version and an unknown member.
-func (s *State[T]) hasMisnamedVersion(f statefile.File) bool {
-	hasOwnChecksum := func(data []byte) bool {
-		isKnown := slices.ContainsFunc(f.Versions, func(v statefile.Version) bool { return bytes.Equal(v.JSON, data) })
-		return !isKnown && chain.VerifyOwnChecksum(data) == nil
+// decodePartlyIntact handles a file that has an intact version, but fails another check and shows no sign of a State. Nothing proves
+// that such a file is complete, so it is read only with Options.StartEmpty.
+func (s *State[T]) decodePartlyIntact(f statefile.File, text []byte) (r reading[T], err error) {
+	// The file's checksum covers its first version. If a later version has none of its own, the file may be intact in another layout.
+	lacksChecksum := func(v statefile.Version) bool {
+		at := s.indexOf(v.Name)
+		return !v.Intact && (at < 0 || !s.version.Links()[at].Checksummed || !statefile.HasChecksumMember(v.JSON))
 	}
-	return len(f.Others) > 0 && slices.ContainsFunc(s.version.Links(), func(l chain.Link) bool {
-		return l.Checksummed && !f.Version(l.Name).Intact && slices.ContainsFunc(f.ValuesNamedLike(l.Name), hasOwnChecksum)
-	})
+	if f.Fault == nil && (!statefile.HasChecksumMember(text) || slices.ContainsFunc(f.Versions[1:], lacksChecksum)) {
+		return r, fmt.Errorf("%w: the checksum covers only a part of the file, so the file was not changed; "+
+			"if a version has its own checksum, mark it as Checksummed, and otherwise set Options.Import", ErrIncompatible)
+	}
+	best, hasVersion := s.bestVersion(f)
+	switch {
+	case !hasVersion:
+		return r, s.whyUnreadable(f)
+	case s.options.StartEmpty:
+		r, err = s.decodeDocument(f, best)
+		return r.afterFallingBack([]string{s.version.Name()}), err
+	case f.Fault != nil:
+		return r, fmt.Errorf("%w: %w", ErrDamaged, f.Fault)
+	}
+	return r, fmt.Errorf("%w: version %s is intact, but another part of the file does not match its checksum", ErrDamaged, best.Version)
 }
 
 // legacyIsUnchanged reports whether the legacy part of a State 1 file still has the value that the State wrote there. Options.Import

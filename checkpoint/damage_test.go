@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"reflect"
 	"slices"
 	"strings"
@@ -106,8 +107,21 @@ func changedBytes(file []byte) (files [][]byte) {
 	return files
 }
 
-// wantWholeValue checks that each changed byte and each cut gives the value of the intact file, or ErrDamaged. With heals, a changed
-// byte must give the value.
+// widerDamage returns copies of a file that have a block of zeros, or a flipped bit in each of two places.
+func widerDamage(file []byte) (files [][]byte) {
+	r := rand.New(rand.NewPCG(1, uint64(len(file))))
+	for i := 0; i < len(file); i += effort.Every(1) {
+		zeroed, flipped := bytes.Clone(file), bytes.Clone(file)
+		clear(zeroed[i:min(len(file), i+4<<r.IntN(5))])
+		flipped[i] ^= 1 << r.IntN(8)
+		flipped[r.IntN(len(file))] ^= 1 << r.IntN(8)
+		files = append(files, zeroed, flipped)
+	}
+	return files
+}
+
+// wantWholeValue checks that each changed byte, each cut and wider damage give the value of the intact file, or ErrDamaged. With
+// heals, a changed byte must give the value.
 func wantWholeValue[T any](t *testing.T, file []byte, o checkpoint.Options[T], heals bool) {
 	t.Helper()
 	want, _, err := loadText(t, file, o)
@@ -125,6 +139,9 @@ func wantWholeValue[T any](t *testing.T, file []byte, o checkpoint.Options[T], h
 	}
 	for length := 0; length < len(file); length += effort.Every(1) {
 		check(file[:length], true)
+	}
+	for _, damaged := range widerDamage(file) {
+		check(damaged, true)
 	}
 }
 
@@ -161,7 +178,9 @@ func TestDamageAfterAnUpgradeFromOneVersion(t *testing.T) {
 	o := deviceOptions{Version: devicesAfter(gpusV1)}
 	wantWholeValue(t, file, o, false)
 	header := file[:bytes.Index(file, []byte(`{"checksum":0`))]
-	for _, changed := range changedBytes(header) {
+	zeroed := bytes.Clone(header)
+	clear(zeroed[bytes.IndexByte(header, '[')+2:][:4])
+	for _, changed := range append(changedBytes(header), zeroed) {
 		got, told, err := loadText(t, slices.Concat(changed, file[len(header):]), o)
 		if got.GPUs["a"] != "gpu-0" || slices.Contains(told.kinds(), checkpoint.FellBack) {
 			t.Errorf("%s: got %v, %v and the error %v, want the GPU without a fall-back", changed, got, told, err)
@@ -253,7 +272,7 @@ func TestFallingBack(t *testing.T) {
 
 		lossy := damage(withNICs)
 		_, err := update(lossy)
-		want := "only " + intact + ` is intact, and it cannot confirm the data in "v2.NICs, v2.Resets"; restore the file, or move it away`
+		want := "only " + intact + ` is intact, and it cannot confirm the data in "v2.NICs, v2.Resets"; if you have an up-to-date backup`
 		if !errors.Is(err, checkpoint.ErrDamaged) || !strings.Contains(err.Error(), want) || !bytes.Equal(fileOn(t, disk), lossy) {
 			t.Errorf("got %v, want an unchanged file and ErrDamaged with %q", err, want)
 		}
@@ -271,14 +290,6 @@ func TestDamagedNamesOfAnExport(t *testing.T) {
 		if got, _, err := loadText(t, file, o); got.NICs["b"] != "vf-3" {
 			t.Errorf("%s: got %v and the error %v, want the NIC", file, got, err)
 		}
-	}
-}
-
-func TestMisnamedVersionOfTheOldProgram(t *testing.T) {
-	file, err := twoSumsDriver(true).encode(uidsOf("a"), nil)
-	must(t, err)
-	if got, _, err := loadText(t, bytes.Replace(file, []byte(`"v2"`), []byte(`"w2"`), 1), twoSumsPort.options); !errors.Is(err, checkpoint.ErrDamaged) {
-		t.Errorf("got %v and the error %v, want ErrDamaged", got, err)
 	}
 }
 

@@ -23,7 +23,7 @@ const (
 	// newest version had can be lost. Event.Lost then lists that data, as far as it can still be read.
 	FellBack Kind = "fell back"
 	// Dropped means that the file contains data that T has no field for. The next Update drops that data. Either another release
-	// wrote the file, or a field was renamed.
+	// wrote the file, or a field was renamed. After an import, it names the outdated versions that the old program has kept.
 	Dropped Kind = "dropped"
 	// Imported means that Options.Import read the file, or that the file has the earlier format State 1. The next Update rewrites
 	// the file in the current format.

@@ -49,18 +49,21 @@ func (s *State[T]) decode(text []byte) (reading[T], error) {
 }
 
 func (s *State[T]) decodeFile(f statefile.File, text []byte) (r reading[T], err error) {
-	foreign := f.Format == statefile.Foreign // a file that no State wrote is read completely or not at all
+	if f.Superseded != nil && s.onlyGainedMembers(*f.Superseded, text) {
+		f = *f.Superseded
+	}
+	foreign := f.Format == statefile.Foreign
 	if foreign && s.options.Import != nil {
 		r.events = []Event{{Kind: Imported}}
+		if f.Superseded != nil {
+			r.events = append(r.events, Event{Kind: Dropped, Lost: f.Superseded.Names()})
+		}
 		r.value, err = s.importFile(text)
 		return r, err
 	}
-	if foreign && len(f.Intact()) > 0 && f.Damaged {
-		return r, fmt.Errorf("%w: the checksum covers only a part of the file, so the file was not changed; "+
-			"if a version has its own checksum, mark it as Checksummed, and otherwise set Options.Import", ErrIncompatible)
-	}
-	if foreign && s.hasMisnamedVersion(f) {
-		return r, fmt.Errorf("%w: the name of a version has changed", ErrDamaged)
+	isMisnamed := func(l chain.Link) bool { return l.Checksummed && f.HasMisnamed(l.Name) }
+	if foreign && len(f.Intact()) > 0 && (f.Damaged || slices.ContainsFunc(s.version.Links(), isMisnamed)) {
+		return s.decodePartlyIntact(f, text)
 	}
 	if !foreign && f.Check() != nil {
 		return s.decodeDamaged(f)
@@ -149,7 +152,8 @@ func (s *State[T]) whyUnreadable(f statefile.File) error {
 // startEmpty handles a damaged file. It returns an empty value if Options.StartEmpty is set, and otherwise the error with advice.
 func (s *State[T]) startEmpty(damage error) (r reading[T], err error) {
 	if !s.options.StartEmpty {
-		return r, fmt.Errorf("%w; restore the file, or move it away to start with an empty state when nothing that it records is in use", damage)
+		return r, fmt.Errorf("%w; if you have an up-to-date backup of the file, restore it; otherwise stop everything that uses "+
+			"the resources in the file, and then move the file away to start with an empty state", damage)
 	}
 	return s.emptyReading(Event{Kind: Damaged, Err: damage})
 }

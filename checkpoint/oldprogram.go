@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"reflect"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/state/chain"
@@ -33,6 +34,17 @@ func (s *State[T]) importFile(text []byte) (T, error) {
 		err = fmt.Errorf("%w: %w", errImportFailed, err)
 	}
 	return value, err
+}
+
+// onlyGainedMembers reports whether a rewritten file still has all that the State wrote, and no new member that matters to Import.
+// Its versions are then up to date. A new member does matter if, for example, Export has omitted it because it was empty.
+func (s *State[T]) onlyGainedMembers(f statefile.File, text []byte) bool {
+	exported, err := s.importExport(f)
+	if err != nil || f.Damaged {
+		return false
+	}
+	imported, err := s.importFile(text)
+	return err == nil && reflect.DeepEqual(imported, exported)
 }
 
 // meansDamage reports whether an error of Import is about the bytes of the file.

@@ -312,6 +312,7 @@ func TestImportGetsWhateverNoStateWrote(t *testing.T) {
 		`{"cpus":[2,3],"checksums":{"cpus":"9c1e"}}`,
 		`{"cpus":[2,3],"checksums":{"cp`,
 		`{"checksums":[12,13],"cpus":[2,3]}`,
+		`{"checksums":[3249945941,237658818],"values":[2,3]}`,
 		`{"checksums":[12],"v1":{"cpus":[2,3]}}`,
 		`{"checksum":5,"checksums":[5],"values":[2,3]}`,
 		`{"checksum":5,"cpus":[5],"v1":{}}`,

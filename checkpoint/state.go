@@ -51,8 +51,8 @@ type Options[T any] struct {
 	// An error means that the file is damaged, unless it matches ErrNewer, ErrIncompatible, errors.ErrUnsupported, fs.ErrNotExist
 	// or fs.ErrPermission, or comes from a context, the network or a system call.
 	//
-	// Import is never called for a file that starts like a State's own, with the members checksum, checksums and a version. If such
-	// a file is damaged, Import may be called with only the members that Export wrote.
+	// A file that starts like a State's own, with a list of checksums and a version, is never imported. If such a file is damaged,
+	// Import may be called with only the members that Export wrote.
 	Import func(file []byte) (T, error)
 	// Export returns the JSON object that the old program would write for a value. The members of that object are written next to
 	// the versions, so that a rollback to the old program loses nothing. After a rollback, Import reads what the old program wrote.

@@ -157,7 +157,19 @@ func takeGuards(members object) (names []string) {
 	return names
 }
 
-var nextIsVersion = regexp.MustCompile(`^\s*,\s*"v[1-9]`)
+var (
+	nextIsVersion = regexp.MustCompile(`^\s*,\s*"(v[1-9]|.[1-9]"|v."|..(alpha|beta)\d)`) // one byte of the name may be damaged
+	exportStart   = regexp.MustCompile(`"` + exportMember + `":\s*\{\s*"members":`)
+)
+
+// exportPrecedesVersions is like rewrittenByOldProgram, for a text that is not valid JSON. f has the versions that were salvaged.
+func exportPrecedesVersions(text []byte, f File) bool {
+	at := exportStart.FindIndex(text)
+	intact := f.Intact()
+	return at != nil && len(intact) > 0 && !slices.ContainsFunc(intact, func(name string) bool {
+		return bytes.Contains(text[:at[0]], f.Version(name).JSON)
+	})
+}
 
 // rewrittenByOldProgram reports whether the old program (the release that had no State yet) has rewritten a file that has an
 // export for it. f is what was parsed from text. Such a file fails its checks, and must be told from a damaged one.
@@ -175,7 +187,9 @@ func rewrittenByOldProgram(text []byte, f File) bool {
 	if _, listEnd := roundtrip.MemberSpan(text, sumsMember); listEnd < exportOffset && nextIsVersion.Match(text[listEnd:]) {
 		return false
 	}
-	// Any version would do, because all of them are on the same side of "exported".
-	versionOffset, _ := roundtrip.MemberSpan(text, f.Versions[0].Name)
-	return exportOffset < versionOffset
+	const most = 16 // this bounds the work, because each search may read the whole text
+	return !slices.ContainsFunc(f.Versions[:min(most, len(f.Versions))], func(v Version) bool {
+		versionOffset, _ := roundtrip.MemberSpan(text, v.Name)
+		return versionOffset < exportOffset
+	})
 }

@@ -19,15 +19,15 @@ func (f File) Find(name string) []byte {
 	if data := f.Version(name).JSON; data != nil && hasChecksum(data) {
 		return data
 	}
-	values := f.ValuesNamedLike(name)
+	values := f.valuesNamedLike(name)
 	if i := slices.IndexFunc(values, hasChecksum); i >= 0 {
 		return values[i]
 	}
 	return nil
 }
 
-// ValuesNamedLike returns each JSON value in the file that follows the text "name":, in which one byte may be damaged.
-func (f File) ValuesNamedLike(name string) (values [][]byte) {
+// valuesNamedLike returns each JSON value in the file that follows the text "name":, in which one byte may be damaged.
+func (f File) valuesNamedLike(name string) (values [][]byte) {
 	label := `"` + name + `":`
 	budget := 16 * len(f.text) // values can be nested in each other, so the work needs a limit
 	for start := len(label); start < len(f.text) && budget > 0; start++ {
@@ -65,7 +65,7 @@ func (f File) Confirms(doc chain.Document) bool {
 		return true
 	}
 	isText := func(value []byte) bool { return bytes.Equal(value, doc.JSON) }
-	return f.AlmostHasChecksum(doc) && slices.ContainsFunc(f.ValuesNamedLike(doc.Version), isText)
+	return f.AlmostHasChecksum(doc) && slices.ContainsFunc(f.valuesNamedLike(doc.Version), isText)
 }
 
 func (f File) hasChecksum(doc chain.Document) bool {
@@ -85,6 +85,13 @@ func (f File) AlmostHasChecksum(doc chain.Document) bool {
 func (f File) MayHaveHad(newer string, doc chain.Document) bool {
 	if f.Format == State1 { // the seal covers the list of versions
 		return f.Version(newer).Name != ""
+	}
+	// Overwritten bytes move nothing. If doc begins where the only version of a file does, the list has no room for another checksum.
+	for _, withSumMember := range []bool{true, false} {
+		start := len(encodeState2([]chain.Document{doc}, withSumMember, nil)) - len(doc.JSON) - len("}")
+		if bytes.HasPrefix(f.text[min(start, len(f.text)):], doc.JSON) {
+			return false
+		}
 	}
 	// The last checksum in the list is that of the newest version. If it belongs to a version that is still there, none is missing.
 	isLast := func(d chain.Document) bool {

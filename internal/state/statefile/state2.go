@@ -27,13 +27,16 @@ const (
 func parseState2(text []byte, members object, selfChecked []string) File {
 	badSyntax := members == nil
 	file := splitMembers(members, selfChecked)
-	if len(file.Intact()) == 0 { // the file may only have been reformatted, and the checksums cover compact JSON
-		file = splitMembers(membersOf(compact(text)), selfChecked)
+	if file.Damaged { // the file may only have been reformatted, and the checksums cover compact JSON
+		if compacted := splitMembers(membersOf(compact(text)), selfChecked); len(compacted.Intact()) >= len(file.Intact()) {
+			file = compacted
+		}
 	}
 	if file.Export != nil && rewrittenByOldProgram(text, file) {
 		// The program was rolled back to a release that has no State, and that release has rewritten the file. It has updated
-		// only its own members, so the versions are out of date and are ignored.
-		return File{Format: Foreign, Others: file.Export.Members}
+		// only its own members, so the versions may be out of date.
+		file.Format = State2
+		return File{Format: Foreign, Others: file.Export.Members, Superseded: &file}
 	}
 	if badSyntax {
 		file.Export = salvageExport(text)
@@ -43,6 +46,9 @@ func parseState2(text []byte, members object, selfChecked []string) File {
 			salvaged.Export, salvaged.Guards = file.Export, file.Guards
 			file = salvaged
 		}
+	}
+	if badSyntax && exportPrecedesVersions(text, file) {
+		return File{Format: Foreign} // the old program's file is damaged, and the versions in it may be out of date
 	}
 	if isState2(text, badSyntax, file) {
 		file.Format = State2
@@ -161,51 +167,6 @@ func firstNumbers(text []byte) (sums []checksum.Checksum) {
 		}
 	}
 	return sums
-}
-
-// isState2 reports whether a checkpoint.State wrote text in the State2 format, even if the text was damaged since. f is what could
-// be read of it, and badSyntax is set if it is not a JSON object. Such a file looks like this:
-//
-//	{"checksum":1,"checksums":[1,2],"v1":{…},"v2":{…}}
-//
-// Damage to one place must not hide the format, so any one of these three signs is enough:
-//   - an intact export, which is the set of members that a State adds for an older program
-//   - the header, which is the part before the first version; with badSyntax, the start of the header is enough
-//   - an intact version together with a list of checksums
-func isState2(text []byte, badSyntax bool, f File) bool {
-	if f.Export != nil && f.Export.Intact { // only a State writes the member "exported" with a matching checksum
-		return true
-	}
-	if groups := state2Start.FindSubmatch(text); groups != nil { // the text begins with a list of checksums
-		// The first group is the member "checksum". The second is the rest of the list and the start of a version's name.
-		hasSumMember, versionFollows := groups[1] != nil, groups[2] != nil
-		// A file with an export may lack the member "checksum", because the older program may use that name itself.
-		mayLackSumMember := f.Export != nil
-		hasWholeHeader := (hasSumMember || mayLackSumMember) && versionFollows
-		// Valid JSON needs the whole header, since it may be another program's file that merely begins with "checksums".
-		if badSyntax || hasWholeHeader {
-			return true
-		}
-	}
-	// A program that uses the kubelet's package also writes a matching checksum, but only a State writes a list of them.
-	return len(f.Intact()) > 0 && hasChecksumList(text)
-}
-
-// hasChecksumList reports whether text has the member "checksums" before its first version.
-//
-// The name of that member may be damaged, as in {"checksum":17,"chXcksums":[17]. The list begins with the same number as the member
-// "checksum", so it is also recognized by the first number occurring twice.
-func hasChecksumList(text []byte) bool {
-	head := text[:min(headSize, len(text))]
-	beforeVersions := head
-	if at := memberStart.FindIndex(head); at != nil {
-		beforeVersions = head[:at[0]]
-	}
-	if bytes.Contains(beforeVersions, []byte(`"`+sumsMember+`"`)) {
-		return true
-	}
-	firstSum := number.Find(beforeVersions)
-	return firstSum != nil && bytes.Count(beforeVersions, firstSum) > 1
 }
 
 // Signed reports whether text is a JSON object whose first member is "checksum", as in the checkpoint files of most drivers.

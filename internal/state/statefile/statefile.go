@@ -38,6 +38,8 @@ type File struct {
 	// Legacy is a JSON object with the members that a State1 file has for the old program. It is nil unless those members have
 	// changed since the State wrote them.
 	Legacy []byte
+	// Superseded is what a State wrote, if the old program has rewritten the file since and has kept the State's members.
+	Superseded *File
 
 	text       []byte      // the whole file
 	header     []byte      // see headerOf; nil for a State1 file
@@ -62,6 +64,14 @@ func (f File) Version(name string) Version {
 	return Version{}
 }
 
+// Names returns the names of f.Versions.
+func (f File) Names() (names []string) {
+	for _, v := range f.Versions {
+		names = append(names, v.Name)
+	}
+	return names
+}
+
 // Intact returns the names of those of f.Versions whose checksum matches.
 func (f File) Intact() (names []string) {
 	for _, v := range f.Versions {
@@ -84,6 +94,9 @@ func Parse(text []byte, selfChecked ...string) File {
 		header := headerOf(text, members) // before parseState2 deletes members
 		f = parseState2(text, members, selfChecked)
 		f.header = header
+		if f.Superseded != nil {
+			f.Superseded.text, f.Superseded.header = text, header
+		}
 	}
 	f.text = text
 	if members == nil {
