@@ -26,4 +26,5 @@ func TestFixDoesNotExitZeroIfAWaitingPodMayBeRejected(t *testing.T) {
 	fix := func() string { return "fix --yes --root " + unpackNode(t, trial+"/fix.tar.gz") }
 	says(t, fix(), exitUndecided, "Done: wrote kubelet_internal_checkpoint", "start the kubelet")
 	says(t, fix()+" --pods "+trial+"/fix-pods.json", exitBad, "Done: wrote kubelet_internal_checkpoint", "may reject node-6/no-network-1d")
+	saysNot(t, fix()+" --pods "+trial+"/fix-pods.json", "next   start the kubelet") // the advice has that step already
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
@@ -51,7 +52,9 @@ func (j *Job) Conclude(ctx context.Context, jobErr error) error {
 	case j.Service == nil && (j.Applied.Written || j.LeavesHarmfulStart()) && j.Plan.Outlook == WillHarm && !j.Plan.describesWholeNode():
 		j.Ending = Ending{Steps: j.stepsToStart(ctx)}
 	case j.Service == nil && j.Applied.Written && j.Plan.Outlook == WillRun && j.Plan.after != nil && j.Plan.after.Snapshot.Live:
-		j.Ending = Ending{Steps: []string{"start the kubelet"}}
+		if !j.adviceStartsKubelet() {
+			j.Ending = Ending{Steps: []string{"start the kubelet"}}
+		}
 	}
 	return nil
 }
@@ -95,6 +98,13 @@ func (j *Job) reportHasAdvice() bool {
 		return true
 	}
 	return !p.Awaits.exist() && j.filesAreInPlace() && p.Outlook != WillRun && p.Assessment.After.Outcome == assess.Bad
+}
+
+// adviceStartsKubelet reports whether the output ends with advice that has the kubelet's start among its steps.
+func (j *Job) adviceStartsKubelet() bool {
+	advice := j.printedAdvice()
+	isStart := func(a assess.Action) bool { return a.Kind == assess.StartService }
+	return advice != nil && !advice.DoubtsOnlyPendingPods() && slices.ContainsFunc(advice.Main.Actions, isStart)
 }
 
 // isServiceStopped asks the service for its state. Without an answer, it goes by the job's own steps.
