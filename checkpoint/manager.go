@@ -12,8 +12,8 @@ import (
 
 // A Checkpoint is a value that can encode itself, decode itself and verify its own checksum.
 //
-// CreateCheckpoint also calls these methods on copies of the value, from another goroutine. They should change nothing but their
-// receiver.
+// CreateCheckpoint also calls these methods on new values of the same type, from another goroutine. They should change nothing but
+// their receiver.
 type Checkpoint interface {
 	// MarshalCheckpoint returns the bytes to store, including the checksum.
 	MarshalCheckpoint() ([]byte, error)
@@ -28,7 +28,7 @@ type Checkpoint interface {
 type CheckpointManager interface {
 	// CreateCheckpoint writes checkpoint, and replaces any checkpoint with the same key.
 	//
-	// It first decodes the bytes into a copy of checkpoint. If they would be read as corrupt, it returns an error and writes nothing.
+	// It first decodes the bytes into a new value. If they would be read as corrupt, it returns an error and writes nothing.
 	// That error does not match ErrCorruptCheckpoint. If CreateCheckpoint cannot tell how the program would read the bytes, it writes
 	// them. Package checksum lists the values that cause the error, and the limits of the check.
 	CreateCheckpoint(checkpointKey string, checkpoint Checkpoint) error

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"k8s.io/utils/cpuset"
 	"k8s.io/utils/dump"
 
 	"github.com/kubeckpt/ckpt/checkpoint"
@@ -34,8 +36,8 @@ func writeAndRead(t *testing.T, value, reader checkpoint.Checkpoint) {
 	must(t, m.GetCheckpoint("key", reader))
 }
 
-// expectRefusal expects that the manager leaves the old data, with an error that ends in ending.
-func expectRefusal(t *testing.T, value checkpoint.Checkpoint, ending string) {
+// expectRefusal expects that the manager leaves the old data, with an error that blames field and nothing else.
+func expectRefusal(t *testing.T, value checkpoint.Checkpoint, field string) {
 	t.Helper()
 	store := newMemStore()
 	store.values["key"] = []byte("old")
@@ -46,6 +48,7 @@ func expectRefusal(t *testing.T, value checkpoint.Checkpoint, ending string) {
 	if errors.Is(err, checkpoint.ErrCorruptCheckpoint) {
 		t.Error("the error matches ErrCorruptCheckpoint")
 	}
+	ending := "JSON changes " + field + "; store such a field in a form that JSON keeps, as package checksum describes"
 	if !strings.HasPrefix(err.Error(), `checkpoint "key" was not written: `) || !strings.HasSuffix(err.Error(), ending) {
 		t.Errorf("got %q, want the ending %q", err, ending)
 	}
@@ -63,35 +66,49 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 		First *int
 		All   []*int
 	}
+	type onNode struct {
+		Since time.Time
+		node  string
+	}
 	shared := new(int)
 	now := time.Now()
 	tests := map[string]struct {
-		value  checkpoint.Checkpoint
-		ending string
+		value checkpoint.Checkpoint
+		field string
 	}{
-		"clock":              {resetOf(now), "changes value.Value"},
-		"not UTF-8":          {resetOf("gpu-\xff"), "changes value.Value"},
-		"key not UTF-8":      {resetOf(map[string]int{"\xff": 1}), `changes value.Value["\xff"]`},
-		"raw JSON, space":    {resetOf(json.RawMessage(`{"mtu": 9000}`)), "changes value.Value"},
-		"raw JSON, &":        {resetOf(json.RawMessage(`"a&b"`)), "changes value.Value"},
-		"omitted slice":      {resetOf(omitted{[]string{}}), "changes value.Value.List"},
-		"int in any":         {resetOf[any](1), "changes value.Value"},
-		"unexported field":   {resetOf(hidden{"a", 1}), "changes value.Value.count"},
-		"shared pointer":     {resetOf(sharing{shared, []*int{shared}}), "a pointer that several fields share"},
-		"many":               {resetOf([]any{1, 2, 3, 4, 5}), "value.Value[1], value.Value[2] and 2 more"},
-		"constructor, idle":  {mergedOf(entries{Map: map[string]omitting{}, Since: now}), "changes value.Value.Since"},
-		"constructor, entry": {mergedOf(entries{Map: map[string]omitting{"a": {[]string{}}}}), `changes value.Value.Map["a"].List`},
-		"wrapped pointer":    {&wrapper{resetOf(now)}, "changes value.inner.Value"},
-		"embedded interface": {struct{ checkpoint.Checkpoint }{resetOf(now)}, "changes value.Checkpoint.Value"},
-		"sum of the JSON":    {&driverFile[string]{V1: &claimsOf[string]{map[string][]string{"a": {"\xff"}}}}, `.Claims["a"][0]`},
-		"sum set earlier":    {&sealedEarlier{"\xff", checksum.New("\xff")}, "changes value.Name"},
-		"clock in Marshal":   {&stamped{}, "changes value.reset.Value"},
-		"locks itself":       {&selfLocking{inner: *resetOf(now)}, "changes value.inner.Value"},
-		"appends":            {&appending{Items: []string{"\xff"}}, "changes value.Items[0]"},
-		"nil":                {nil, "it is nil"},
+		"clock":              {resetOf(now), "value.Value"},
+		"not UTF-8":          {resetOf("gpu-\xff"), "value.Value"},
+		"key not UTF-8":      {resetOf(map[string]int{"\xff": 1}), "value.Value[*]"},
+		"raw JSON, space":    {resetOf(json.RawMessage(`{"mtu": 9000}`)), "value.Value"},
+		"raw JSON, &":        {resetOf(json.RawMessage(`"a&b"`)), "value.Value"},
+		"omitted slice":      {resetOf(omitted{[]string{}}), "value.Value.List"},
+		"int in any":         {resetOf[any](1), "value.Value"},
+		"unexported field":   {resetOf(hidden{"a", 1}), "value.Value.count"},
+		"shared pointer":     {resetOf(sharing{shared, []*int{shared}}), "value.Value.All[*]"},
+		"many":               {resetOf([]any{1, 2, 3, 4, 5}), "value.Value[*]"},
+		"constructor, idle":  {mergedOf(entries{Map: map[string]omitting{}, Since: now}), "value.Value.Since"},
+		"constructor, entry": {mergedOf(entries{Map: map[string]omitting{"a": {[]string{}}}}), "value.Value.Map[*].List or value.Value.Since"},
+		"wrapped pointer":    {&wrapper{resetOf(now)}, "value.inner.Value"},
+		"embedded interface": {struct{ checkpoint.Checkpoint }{resetOf(now)}, "value.Checkpoint.Value"},
+		"sum of the JSON":    {&driverFile[string]{V1: &claimsOf[string]{map[string][]string{"a": {"\xff"}}}}, "value.V1.Claims[*][*]"},
+		"sum set earlier":    {&sealedEarlier{"\xff", checksum.New("\xff")}, "value.Name"},
+		"clock in Marshal":   {&stamped{}, "value.reset.Value"},
+		"locks itself":       {&selfLocking{inner: *resetOf(now)}, "value.inner.Value"},
+		"appends":            {&appending{Items: []string{"\xff"}}, "value.Items[*] or value.count or value.salt or value.seed"},
+		"set in an entry":    {mergedOf(map[string]cpuset.CPUSet{"a": cpuset.New(1)}), "value.Value[*].elems"},
+		"set in a field":     {resetOf(cpuset.New(1)), "value.Value.elems"},
+		"set in an element":  {resetOf([]cpuset.CPUSet{cpuset.New(1)}), "value.Value[*].elems"},
+		"slice in an entry":  {mergedOf(map[string]struct{ ids []int }{"a": {[]int{1}}}), "value.Value[*].ids"},
+		"indented, hidden":   {indentedOf(map[string]hidden{"a": {"a", 1}}), "value.reset.Value[*].count"},
+		"indented, null":     {indentedOf(map[string]*null{"a": {}}), "value.reset.Value[*]"},
+		"raw in an element":  {mergedOf([]rawPart{{[]byte(`[1, 2]`)}}), "value.Value[*]"},
+		"constructor's node": {mergedOf(onNode{now, "a"}), "value.Value.Since"},
 	}
 	for name, tt := range tests {
-		t.Run(name, func(t *testing.T) { expectRefusal(t, tt.value, tt.ending) })
+		t.Run(name, func(t *testing.T) { expectRefusal(t, tt.value, tt.field) })
+	}
+	if checkpoint.NewManager(newMemStore()).CreateCheckpoint("key", nil) == nil {
+		t.Error("nil was accepted")
 	}
 }
 
@@ -136,6 +153,7 @@ func TestCreateWritesReadable(t *testing.T) {
 		"envelope":             {&envelope{resetOf("a")}, &reset[json.RawMessage]{}},
 		"format from a flag":   {&flagged{reset[string]{Value: "a"}, true}, &merged[string]{}},
 		"compares addresses":   {&keyed{Key: &defaultKey}, &keyed{Key: &defaultKey}},
+		"wrapper, nil pointer": {&optional{inner: resetOf(time.Now().UTC())}, &optional{inner: resetOf(time.Time{})}},
 		"decodes in place":     {&inPlace{resetOf("a")}, &inPlace{resetOf("")}},
 	}
 	for name, tt := range tests {
@@ -185,7 +203,22 @@ func TestCreateWithHeldMutex(t *testing.T) {
 
 		bad := &lockedByCaller{Value: "\xff"}
 		bad.mu.Lock()
-		expectRefusal(t, bad, "changes value.Value")
+		expectRefusal(t, bad, "value.Value")
+
+		behindPointer := &lockedWrapper{Item: resetOf(time.Unix(1, 0).In(time.FixedZone("a", 0)))}
+		behindPointer.Lock()
+		expectRefusal(t, behindPointer, "value.Item.Value")
+
+		shared := &readLocking{}
+		shared.mu.RLock()
+		m := checkpoint.NewManager(newMemStore())
+		for range 4 {
+			must(t, m.CreateCheckpoint("key", shared))
+		}
+		shared.Value = "\xff"
+		if m.CreateCheckpoint("key", shared) == nil {
+			t.Error("a value is not checked while someone reads it")
+		}
 
 		summed, reader := &summedMutex{}, &summedMutex{}
 		summed.mu.Lock()
@@ -216,6 +249,53 @@ func TestCreateWhileValueChanges(t *testing.T) {
 		})
 	}
 	all.Wait()
+}
+
+// The check cannot see these locks. If it iterates the map, the process dies. If it reads a field, the race detector fails.
+func TestCreateWhileValueChangesUnderOtherLock(t *testing.T) {
+	for name, pools := range map[string][]string{"zero reader": nil, "constructor": {"gpu"}} {
+		t.Run(name, func(t *testing.T) {
+			value := &globallyLocked{}
+			value.Value = pooled{Claims: map[string]int{}, pools: pools}
+			pointing := &lockedThroughPointer{mu: &globalLock}
+			stop := make(chan struct{})
+			var changer sync.WaitGroup
+			defer changer.Wait()
+			defer close(stop)
+			changer.Go(func() {
+				for i := 0; ; i++ {
+					select {
+					case <-stop:
+						return
+					default:
+					}
+					globalLock.Lock()
+					value.Value.Claims[strconv.Itoa(i%500)] = i
+					value.Value.Pending = strings.Repeat("x", i%2)
+					pointing.Value++
+					globalLock.Unlock()
+				}
+			})
+			m := checkpoint.NewManager(newMemStore())
+			for range 50 {
+				must(t, m.CreateCheckpoint("key", value))
+				must(t, m.GetCheckpoint("key", mergedOf(pooled{pools: pools})))
+				must(t, m.CreateCheckpoint("key", pointing))
+			}
+		})
+	}
+}
+
+// A value that changes right after it is encoded says nothing about the bytes.
+func TestCreateIgnoresLaterChange(t *testing.T) {
+	type lists struct {
+		Made, Late []string `json:",omitempty"`
+	}
+	value := &changing[lists]{later: lists{[]string{}, []string{"a"}}}
+	value.Value.Made = []string{}
+	m := checkpoint.NewManager(newMemStore())
+	must(t, m.CreateCheckpoint("key", value))
+	must(t, m.GetCheckpoint("key", mergedOf(lists{Made: []string{}})))
 }
 
 func TestCreateGivesUpOnBlockedDecoder(t *testing.T) {

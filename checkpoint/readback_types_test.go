@@ -308,3 +308,47 @@ func (c *gated) UnmarshalCheckpoint(data []byte) error {
 	<-gate
 	return c.merged.UnmarshalCheckpoint(data)
 }
+
+type indented[T any] struct{ reset[T] }
+
+func indentedOf[T any](value T) *indented[T] { return &indented[T]{*resetOf(value)} }
+
+func (c *indented[T]) MarshalCheckpoint() ([]byte, error) {
+	c.Checksum = checksum.New(c.Value)
+	return json.MarshalIndent(c, "", " ")
+}
+
+// null is encoded like a zero metav1.Time.
+type null struct{}
+
+func (null) MarshalJSON() ([]byte, error) { return []byte("null"), nil }
+
+type changing[T any] struct {
+	merged[T]
+	later T
+}
+
+func (c *changing[T]) MarshalCheckpoint() ([]byte, error) {
+	defer func() { c.Value = c.later }()
+	return c.merged.MarshalCheckpoint()
+}
+
+// optional is a wrapper whose checksum covers a pointer that may be nil.
+type optional struct {
+	inner *reset[time.Time]
+	limit *int
+}
+
+func (c *optional) MarshalCheckpoint() ([]byte, error) {
+	c.inner.Checksum = checksum.New(c.limit)
+	return json.Marshal(c.inner)
+}
+
+func (c *optional) UnmarshalCheckpoint(data []byte) error { return json.Unmarshal(data, c.inner) }
+func (c *optional) VerifyChecksum() error                 { return c.inner.Checksum.Verify(c.limit) }
+
+// rawPart decodes itself into a hidden field, like runtime.RawExtension.
+type rawPart struct{ raw json.RawMessage }
+
+func (r rawPart) MarshalJSON() ([]byte, error)     { return r.raw, nil }
+func (r *rawPart) UnmarshalJSON(data []byte) error { return r.raw.UnmarshalJSON(data) }

@@ -31,18 +31,20 @@
 //   - A resource.Quantity can be decoded in another notation: 0.5 comes back as 500m. Store a string.
 //   - JSON replaces the bytes of a string that are not UTF-8. Store a []byte.
 //   - Raw JSON loses its spaces, and characters such as & are escaped. Store a string.
-//   - An empty map or slice with the tag omitempty comes back as nil, unless the reader has made it before decoding.
+//   - An empty map or slice with the tag omitempty comes back as nil, unless the reader has made it before decoding. Remove
+//     the tag.
 //   - A value in an interface can come back with another type. For example, an int becomes a float64.
-//   - A field that JSON leaves out does not come back.
+//   - A field that JSON leaves out does not come back. A cpuset.CPUSet has only such a field, so store its String.
 //   - Some repeated addresses are printed as "<shown>", so a value must not have shared pointers.
 //
 // The manager of package checkpoint refuses to write a checkpoint that such a value would make corrupt. It never sees the
 // program's reader, so it writes the checkpoint if it cannot tell. That happens mainly in these cases:
 //
-//   - The reader's constructor could supply what is missing, such as an empty map or an unexported field.
+//   - The reader's constructor could supply what is missing, such as an empty map or an unexported field. That includes
+//     the elements of a slice, but not the entries of a map. A decoder that starts from a zero value rules this case out.
 //   - UnmarshalCheckpoint fails for another reason than the checksum, or the bytes may be meant for another type.
-//   - The checkpoint refers to something that the rest of the program may use. Examples are a function, a channel, a pointer to a
-//     mutex, and an unexported pointer or map beside exported fields.
+//   - The checkpoint holds something that the manager cannot imitate, such as a function, a channel or an atomic value.
+//   - The cause is not one of those above.
 //   - The checkpoint's methods block, for example on a global lock that the caller holds. Each write then waits a second or more.
 //     After three such writes in a row, the manager stops checking that type.
 //

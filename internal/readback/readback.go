@@ -4,7 +4,8 @@
 // even read the bytes with another type. A wrong checksum in a scratch value is therefore only a suspicion. [Checker.Check] refuses
 // the bytes only if it can rule out those explanations.
 //
-// The methods of a checkpoint are called only on private copies, never on the caller's value.
+// Other goroutines may be changing the caller's value, under a lock that this package cannot see. So scratch values are made from
+// its type. Only if none of them can read the bytes does the check look at the value, and even then never inside a map or a slice.
 package readback
 
 import (
@@ -12,6 +13,8 @@ import (
 	"encoding/json"
 	"errors"
 	"reflect"
+	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/kubeckpt/ckpt/checksum"
@@ -30,111 +33,178 @@ const maxStalls = 3
 
 // A Checker serves one goroutine at a time. Its zero value is ready for use.
 type Checker struct {
-	stalls map[reflect.Type]int
+	types map[reflect.Type]history
 }
 
-var errStalled = errors.New("the check has run out of time")
+type history struct {
+	stalls    int
+	needsMaps bool // the last write was read with empty maps, so the next check tries those first
+}
 
 // Check returns an error if data, the result of written.MarshalCheckpoint, would not match its checksum when it is read. It returns
 // nil if the checksum would match, or if it cannot tell.
-func (c *Checker) Check(written Checkpoint, data []byte) error {
+func (c *Checker) Check(written Checkpoint, data []byte) (refusal error) {
 	typ := reflect.TypeOf(written)
-	if c.stalls[typ] == maxStalls {
+	past := c.types[typ]
+	if past.stalls == maxStalls || isHandle(typ) {
 		return nil
 	}
-	err := check(written, bytes.Clone(data)) // a stalled check outlives this call, and the caller may reuse data
-	if err != errStalled {
-		delete(c.stalls, typ)
-		return err
+	// A stalled trial outlives this call, and the caller may reuse data.
+	t := &trial{written: written, data: bytes.Clone(data), needsMaps: past.needsMaps}
+	select {
+	case refusal = <-start(t.run):
+		past = history{needsMaps: t.needsMaps}
+	case <-time.After(t.limit()):
+		past.stalls++
 	}
-	if c.stalls == nil {
-		c.stalls = map[reflect.Type]int{}
+	if c.types == nil {
+		c.types = map[reflect.Type]history{}
 	}
-	c.stalls[typ]++
-	return nil
-}
-
-// check is like [Checker.Check], but returns errStalled if it runs out of time.
-func check(written Checkpoint, data []byte) error {
-	limit := time.Second + time.Duration(len(data))*4*time.Microsecond
-
-	// The written value without its entries is the best guess at what a constructor returns.
-	decoded, err := snapshot(written, withoutEntries)
-	if decoded == nil {
-		return err
-	}
-	suspect, err := within(limit, func() bool { return read(decoded, data) == mismatch })
-	if !suspect {
-		return err
-	}
-
-	original, err := snapshot(written, withEntries)
-	if original == nil {
-		return err
-	}
-	refusal, err := within(limit, func() error { return confirm(original, decoded, data) })
-	if err != nil {
-		return err
-	}
+	c.types[typ] = past
 	return refusal
 }
 
-// confirm returns an error if it can prove that storing original as data has broken its checksum. decoded has read data, and has
-// found a mismatch. Both values are private copies.
-func confirm(original, decoded Checkpoint, data []byte) error {
-	// The program may start from a zero value, or from a value that already has entries.
-	if read(zeroLike(original), data) == verified || read(clone(original, withEntries), data) != mismatch {
-		return nil
-	}
-	// If the decoder adds to a number, it has added to the written one.
-	again := clone(decoded, withoutEntries)
-	if read(again, data) != mismatch || !reflect.DeepEqual(again, decoded) {
-		return nil
-	}
-	// JSON keeps the number of entries. If that number differs, a constructor may supply the rest.
-	changes := compare(original, decoded)
-	if changes.resized {
-		return nil
-	}
-	// A copy can behave unlike the caller's value, for example if a method compares addresses. So the copy must fail too.
-	sealed := clone(original, withEntries)
-	rewritten, err := sealed.MarshalCheckpoint()
-	if err != nil || read(clone(original, withoutEntries), rewritten) != mismatch {
-		return nil
-	}
-	// The bytes may be meant for another type. Either of these results shows that they are meant for this one.
-	if isJSONOfIntact(sealed, rewritten) || (!changes.dropped && readsBack(decoded)) {
-		return changes.refusal()
+// A trial is the check of one write.
+type trial struct {
+	written   Checkpoint // the caller's value; its methods are never called
+	data      []byte
+	needsMaps bool
+}
+
+func (t *trial) limit() time.Duration {
+	return time.Second + time.Duration(len(t.data))*4*time.Microsecond
+}
+
+// run reads the bytes into what constructors usually return: a zero value, with or without empty maps.
+func (t *trial) run() error {
+	for _, needsPointers := range []bool{false, true} {
+		var decoded Checkpoint
+		for _, needsMaps := range []bool{t.needsMaps, !t.needsMaps} {
+			scratch := blank(t.written, needsPointers)
+			if needsMaps {
+				makeMaps(scratch)
+			}
+			switch read(scratch, t.data) {
+			case verified:
+				t.needsMaps = needsMaps
+				return nil
+			case mismatch:
+				decoded = scratch
+			}
+		}
+		if decoded != nil {
+			return t.confirm(partsOf(decoded), needsPointers)
+		}
 	}
 	return nil
 }
 
-// isJSONOfIntact reports whether data is simply the JSON of c, and c matches its own checksum.
-func isJSONOfIntact(c Checkpoint, data []byte) bool {
-	plain, err := json.Marshal(c)
-	return err == nil && bytes.Equal(plain, data) && c.VerifyChecksum() == nil
+// confirm returns an error if no constructor could make the bytes readable. The parts are of a value that has found a mismatch.
+func (t *trial) confirm(parts []part, needsPointers bool) error {
+	if needsPointers && slices.ContainsFunc(parts, func(p part) bool { return !p.in(t.written, false).IsValid() }) {
+		return nil // blank has allocated a pointer that the program leaves nil
+	}
+	var decoded Checkpoint
+	var supplies []supply
+	construct := func() Checkpoint {
+		scratch := blank(t.written, needsPointers)
+		for _, s := range supplies {
+			s.in(scratch, true).Set(s.value())
+		}
+		return scratch
+	}
+	// The hidden parts come first, because they seldom change. The others are read only if those do not explain the mismatch.
+	for _, hidden := range []bool{true, false} {
+		more, ok := suppliesFor(parts, hidden, t.written)
+		if !ok {
+			return nil
+		}
+		supplies = append(supplies, more...)
+		decoded = construct()
+		if read(decoded, t.data) != mismatch || slices.ContainsFunc(supplies, func(s supply) bool { return s.survivesIn(decoded) }) {
+			return nil
+		}
+	}
+	if t.verifiesWhenLocked(decoded, parts) {
+		return nil
+	}
+	var causes []string
+	for _, s := range supplies {
+		switch result := s.in(decoded, true); {
+		case result.IsZero() && !s.value().IsZero():
+			causes = append(causes, s.path)
+			if !s.isStandIn {
+				result.Set(s.value())
+			}
+		case isScalar(result.Type()) && !result.Equal(s.value()): // the decoder computes it, perhaps from what a constructor has set
+			return nil
+		}
+	}
+	if len(causes) > 0 && decoded.VerifyChecksum() == nil {
+		return refusal(causes)
+	}
+	causes = append(causes, suspectsIn(decoded)...)
+	if len(causes) == 0 {
+		return nil
+	}
+
+	// The bytes may be meant for another type. Each of these results shows that they are meant for this one.
+	rewritten, err := decoded.MarshalCheckpoint()
+	if err != nil {
+		return nil
+	}
+	plain, _ := json.Marshal(decoded)
+	isSealed := decoded.VerifyChecksum() == nil || isSealedEarlier(blank(t.written, needsPointers), parts)
+	if (isSealed && bytes.Equal(plain, rewritten)) || read(construct(), rewritten) == verified {
+		return refusal(causes)
+	}
+	return nil
 }
 
-// readsBack reports whether the methods of c can read what they write for c.
-func readsBack(c Checkpoint) bool {
-	data, err := c.MarshalCheckpoint()
-	return err == nil && read(clone(c, withoutEntries), data) == verified
+// verifiesWhenLocked reports whether the checksum covers a mutex that the caller holds. The program's reader may hold it too.
+func (t *trial) verifiesWhenLocked(decoded Checkpoint, parts []part) bool {
+	held := false
+	for _, p := range parts {
+		if theirs := mutexIn(p.in(t.written, false)); theirs != nil {
+			if theirs.TryLock() {
+				theirs.Unlock()
+			} else if ours := mutexIn(p.in(decoded, true)); ours.TryLock() {
+				defer ours.Unlock()
+				held = true
+			}
+		}
+	}
+	if !held {
+		return false
+	}
+	select {
+	case ok := <-start(func() bool { return decoded.VerifyChecksum() == nil }):
+		return ok
+	case <-time.After(t.limit() / 4): // VerifyChecksum takes the mutex itself, so no reader holds it
+		return false
+	}
+}
+
+// isSealedEarlier reports whether the program has set a checksum that MarshalCheckpoint only passes on.
+func isSealedEarlier(empty Checkpoint, parts []part) bool {
+	plain, _ := json.Marshal(empty)
+	data, err := empty.MarshalCheckpoint()
+	return err == nil && bytes.Equal(data, plain) && slices.ContainsFunc(parts, func(p part) bool {
+		return p.decoded.Type() == reflect.TypeFor[checksum.Checksum]() && !p.decoded.IsZero()
+	})
 }
 
 // An outcome is the result of reading bytes into a scratch value.
 type outcome int
 
 const (
-	unknown  outcome = iota // there is no scratch value, it cannot decode the bytes, or a method panics
+	unknown  outcome = iota // the value cannot decode the bytes, or a method panics
 	verified                // the checksum matches
 	mismatch                // the checksum does not match
 )
 
-// read does what GetCheckpoint does. scratch may be nil.
+// read does what GetCheckpoint does.
 func read(scratch Checkpoint, data []byte) (result outcome) {
-	if scratch == nil {
-		return unknown
-	}
 	defer func() { _ = recover() }()
 	err := scratch.UnmarshalCheckpoint(bytes.Clone(data)) // a decoder may work in place
 	switch {
@@ -148,22 +218,13 @@ func read(scratch Checkpoint, data []byte) (result outcome) {
 	return verified
 }
 
-// within returns the result of f, or errStalled if f takes longer than limit.
-func within[T any](limit time.Duration, f func() T) (result T, err error) {
-	select {
-	case result = <-start(f):
-		return result, nil
-	case <-time.After(limit):
-		return result, errStalled
-	}
-}
-
 // start calls f in a new goroutine. The channel delivers the result of f, or a zero value if f panics.
 func start[T any](f func() T) <-chan T {
 	result := make(chan T, 1)
 	go func() {
 		defer close(result)
 		defer func() { _ = recover() }()
+		debug.SetPanicOnFault(true) // a string that is copied while it changes can have the wrong length
 		result <- f()
 	}()
 	return result
