@@ -26,6 +26,8 @@ const maxStaticPods = 256
 type staticManifest struct {
 	spec    *inventory.Spec
 	written time.Time
+	// isRefused is set if other releases than the node's own refuse the file.
+	isRefused bool
 }
 
 // manifestFiles are the files of the kubelet's staticPodPath.
@@ -244,7 +246,7 @@ func (r staticPodReader) parseManifests(paths []string) (manifestFiles, inventor
 			r.files.reportLimit(file, err)
 			return manifestFiles{}, inventory.DirUnknown
 		}
-		spec, err := inventory.ParseStaticPod(content.Bytes, r.snap.Settings())
+		pod, err := inventory.ParseStaticPod(content.Bytes)
 		if inventory.IsPastLimit(err) {
 			r.files.reportLimit(file, secret.ParseError(err))
 			dirState = inventory.DirUnknown
@@ -254,12 +256,20 @@ func (r staticPodReader) parseManifests(paths []string) (manifestFiles, inventor
 			found.invalid = append(found.invalid, invalidFile{path: file, content: content, err: err})
 			continue
 		}
+		refusing, why := r.releasesRefusing(pod)
+		if refusing != nil {
+			found.invalid = append(found.invalid, invalidFile{path: file, content: content, err: why, releases: refusing})
+		}
+		if slices.Contains(refusing, r.snap.Kubelet.Release) {
+			continue
+		}
+		spec := pod.Spec
 		if r.snap.Vendor.PartitionsWorkloads() {
 			spec.Partition(content.Bytes, r.snap.Kubelet.Version)
 		}
 		name := node.Pod{Namespace: spec.Namespace, Name: spec.Name + "-" + r.snap.Name} // the kubelet appends the node's name
 		if isValidPodName(name) {
-			found.valid[name] = append(found.valid[name], staticManifest{spec, content.Written})
+			found.valid[name] = append(found.valid[name], staticManifest{spec, content.Written, refusing != nil})
 		}
 	}
 	return found, dirState

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
@@ -19,6 +21,22 @@ type invalidFile struct {
 	path    string
 	content input.Contents
 	err     error
+	// releases are those that refuse the file. It is nil if all do.
+	releases []string
+}
+
+// releasesRefusing returns the releases that refuse a static pod for its pod-level resources, and the reason of the oldest. It
+// tries all releases, because an archive must serve a question about any of them.
+func (r staticPodReader) releasesRefusing(pod *inventory.StaticPod) (releases []string, why error) {
+	if !pod.HasPodLevel {
+		return nil, nil
+	}
+	for _, release := range startup.Releases() {
+		if err := pod.RefusalBy(r.snap.SettingsIn(release)); err != nil {
+			releases, why = append(releases, release), cmp.Or(why, err)
+		}
+	}
+	return releases, why
 }
 
 // nameField finds the value of each key "name" in YAML or JSON that may not parse.
@@ -49,11 +67,13 @@ func (r staticPodReader) matchInvalidFiles(
 		names, isAnonymous := file.podNames()
 		for pod, candidates := range uids {
 			uid := candidates[0] // a running pod comes first
-			lacksManifest := running.IsStaticUID(uid) && evidence.Cgroups[uid] != nil && manifests.valid[pod] == nil
+			hasValid := slices.ContainsFunc(manifests.valid[pod], func(m staticManifest) bool { return !m.isRefused || file.releases == nil })
+			lacksManifest := running.IsStaticUID(uid) && evidence.Cgroups[uid] != nil && !hasValid
 			_, hasMatch := byPod[uid]
 			isMeant := names[strings.TrimSuffix(pod.Name, "-"+r.snap.Name)] || (isAnonymous && !hasMatch)
 			if lacksManifest && isMeant {
-				byPod[uid] = inventory.InvalidManifest{Pod: uid, File: secret.Path(file.path), Why: secret.Text(file.err.Error())}
+				byPod[uid] = inventory.InvalidManifest{Pod: uid, File: secret.Path(file.path), Why: secret.Text(file.err.Error()),
+					Releases: file.releases}
 			}
 		}
 	}
@@ -67,6 +87,9 @@ func (r staticPodReader) matchInvalidFiles(
 // That kubelet has then accepted the file, or none of the pods depends on it.
 func (r staticPodReader) hasOutlivedReading(file invalidFile) bool {
 	n := r.snap
+	if file.releases != nil && !slices.Contains(file.releases, n.Kubelet.Release) { // the node's own kubelet shows nothing about others
+		return false
+	}
 	isOtherRelease := len(n.Releases) > 0 && n.Settings().Release != n.Kubelet.Release
 	isSameKubelet := n.Kubelet.Running && n.Since.Config == nil && !n.Since.Binary && !isOtherRelease
 	return isSameKubelet && !file.content.Written.After(lastStart(r.files))

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -151,4 +152,30 @@ func TestListOfPodsPastItsLimit(t *testing.T) {
 	list := t.TempDir() + "/pods.json"
 	setContent(t, list, `{"kind":"List","items":[`+strings.Join(pods, ",")+"]}")
 	says(t, "verify --pods "+list+newPodNode(t, podNeeds{}).flags(), exitUndecided, "the limit for their specs is 64 MiB", "--field-selector")
+}
+
+func TestPodLevelResourcesAreInvalidOnlyFor135AndLater(t *testing.T) {
+	const api = manifestDir + "api.yaml"
+	n, root := pinnedControlPlane(t), t.TempDir()
+	n.Others[api] = strings.Replace(n.Others[api], "spec: {", "spec: {resources: {limits: {example.com/gpu: 1}}, ", 1)
+	n.Others["usr/bin/kubelet"] = "\x00v1.34.3\x00"
+	n.Write(root)
+	for _, place := range []string{root, collected(t, root)} {
+		for releases, want := range map[string]int{"1.34": 0, "1.35": 1, "1.34,1.35": 1, "1.35,1.36": 2} {
+			_, out, errs := runCkpt("verify", place, "--kubelet", releases, "-o", "json")
+			var answer struct {
+				Answers []struct{ Causes []string }
+			}
+			if err := json.Unmarshal([]byte(out), &answer); err != nil {
+				t.Fatal(err, errs)
+			}
+			refusals := 0
+			for _, a := range answer.Answers {
+				refusals += strings.Count(strings.Join(a.Causes, "\n"), "api.yaml is invalid")
+			}
+			if refusals != want {
+				t.Errorf("%s of %s: %d releases refuse the manifest, want %d:\n%q", releases, place, refusals, want, answer)
+			}
+		}
+	}
 }

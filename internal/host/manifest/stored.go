@@ -66,9 +66,10 @@ type storedLink struct {
 }
 
 type storedInvalidManifest struct {
-	Pod  string `json:"pod"`
-	File string `json:"file"`
-	Why  string `json:"why"`
+	Pod      string   `json:"pod"`
+	File     string   `json:"file"`
+	Why      string   `json:"why"`
+	Releases []string `json:"releases,omitzero"`
 }
 
 type storedIndex struct {

@@ -52,6 +52,9 @@ func (ch invalidManifestCheck) find() (all []problem.Problem) {
 		return nil
 	}
 	for _, m := range ch.Node.Specs.InvalidManifests {
+		if !m.IsRefusedBy(ch.Start.Release) {
+			continue
+		}
 		all = append(all, problem.Problem{Arg: m.File, Is: m.Why, Pods: []startup.Holder{{Pod: m.Pod}},
 			Finding: finding.ManifestInvalid.At(m.File, podName(ch.Node, m.Pod), m.Why)})
 	}

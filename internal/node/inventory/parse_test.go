@@ -156,7 +156,13 @@ func FuzzParse(f *testing.F) {
 	f.Add(listedPod)
 	f.Add("cpu=8,memory=16Gi,hugepages-1Gi=0,a/b=1")
 	parseRequests := func(text []byte) (*Spec, error) { return ParseRequests(string(text)) }
-	parseStatic := func(text []byte) (*Spec, error) { return ParseStaticPod(text, settingsOf("1.35", nil)) }
+	parseStatic := func(text []byte) (*Spec, error) {
+		pod, err := ParseStaticPod(text)
+		if err != nil {
+			return nil, err
+		}
+		return pod.Spec, pod.RefusalBy(settingsOf("1.35", nil))
+	}
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, parse := range []func([]byte) (*Spec, error){ParsePod, ParseManifest, parseStatic, parseRequests} {
 			spec, err := parse([]byte(text))

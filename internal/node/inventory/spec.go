@@ -107,6 +107,13 @@ type InvalidManifest struct {
 	Pod  string // its UID
 	File string
 	Why  string // with possible secrets masked
+	// Releases are those that refuse the manifest. It is nil if all do.
+	Releases []string
+}
+
+// IsRefusedBy reports whether the kubelet of a release refuses the manifest.
+func (m InvalidManifest) IsRefusedBy(release string) bool {
+	return m.Releases == nil || slices.Contains(m.Releases, release)
 }
 
 // ManifestDir says what is known of the kubelet's staticPodPath as a whole. Archives store these values.
@@ -126,7 +133,7 @@ type Specs struct {
 	// ManifestDir says whether ByUID includes all static pods. A static pod that has never started has no UID yet, so
 	// its key is "namespace/name".
 	ManifestDir ManifestDir
-	// InvalidManifests are those of running static pods, which therefore have no spec from a manifest.
+	// InvalidManifests are those of running static pods. Such a pod has no spec from a manifest that its own kubelet refuses.
 	InvalidManifests []InvalidManifest
 	// Listed is set if ByUID includes all pods that the API server has for the node.
 	Listed bool

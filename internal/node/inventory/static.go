@@ -23,8 +23,8 @@ var (
 	validatesPodLevel = kubelet.Span{From: "1.35"}
 )
 
-// staticPod is the part of a static pod's manifest that is read.
-type staticPod struct {
+// staticObject is the part of a static pod's manifest that is read.
+type staticObject struct {
 	Metadata struct {
 		Namespace string `json:"namespace"`
 		Name      string `json:"name"`
@@ -38,46 +38,70 @@ type staticPod struct {
 	} `json:"spec"`
 }
 
-// ParseStaticPod reads a file of the kubelet's staticPodPath as the kubelet with these settings does. It reads only the
-// first document, and ignores unknown fields. The Spec has a UID only if the file sets one.
+// StaticPod is the manifest of a static pod that some kubelets accept.
+type StaticPod struct {
+	// Spec has a UID only if the file sets one.
+	Spec *Spec
+	// HasPodLevel is set if the manifest has pod-level resources. Only for those can a kubelet still refuse it.
+	HasPodLevel bool
+
+	podLevel    kubelet.Requirements // as written
+	podLevelErr error                // why they do not decode
+}
+
+// ParseStaticPod reads a file of the kubelet's staticPodPath as the kubelet does. It reads only the first document, and
+// ignores unknown fields.
 //
-// An error means that this kubelet refuses the manifest, unless [IsPastLimit] is true for it.
-func ParseStaticPod(text []byte, settings config.Effective) (*Spec, error) {
+// An error means that every kubelet refuses the manifest, unless [IsPastLimit] is true for it.
+func ParseStaticPod(text []byte) (*StaticPod, error) {
 	if len(text) > MaxManifest {
 		return nil, errManifestSize
 	}
-	object, err := decodeStaticPod(text, settings.Release)
+	static, err := decodeStaticPod(text)
 	if err != nil {
 		return nil, err
 	}
-	written := object.Spec.Resources
-	object.Spec.Resources = kubelet.Requirements{Requests: onlyPodLevel(written.Requests), Limits: onlyPodLevel(written.Limits)}
-	spec, err := object.toSpec()
+	pod := &StaticPod{HasPodLevel: static.Spec.Resources != nil}
+	if pod.HasPodLevel {
+		pod.podLevelErr = kjson.UnmarshalCaseSensitivePreserveInts(static.Spec.Resources, &pod.podLevel)
+	}
+	if IsPastLimit(pod.podLevelErr) {
+		return nil, pod.podLevelErr
+	}
+	object := podObject{
+		Metadata: Metadata{Namespace: cmp.Or(static.Metadata.Namespace, "default"), Name: static.Metadata.Name},
+		Spec: podSpec{InitContainers: static.Spec.InitContainers, Containers: static.Spec.Containers, Overhead: static.Spec.Overhead,
+			Resources: kubelet.Requirements{Requests: onlyPodLevel(pod.podLevel.Requests), Limits: onlyPodLevel(pod.podLevel.Limits)}},
+	}
+	pod.Spec, err = object.toSpec()
 	if err != nil {
 		return nil, err
 	}
-	if err := spec.validateContainers(); err != nil {
+	if err := pod.Spec.validateContainers(); err != nil {
 		return nil, err
 	}
-	if validatesPodLevel.Has(settings.Release) && settings.GateOn("PodLevelResources") {
-		podLevel := written
-		// With this feature gate, only the API server applies the pod-level defaults, so a static pod gets none.
-		if spec.Resources != nil && !settings.GateOn("PodLevelResourcesFixDefaulting") {
-			podLevel = object.withHugePageLimits(withDefaultRequests(written, spec.podLevelDefaults(written.Limits)))
-		}
-		if err := spec.validatePodLevel(podLevel); err != nil {
-			return nil, err
-		}
-	}
-	spec.UID = object.Metadata.UID
-	spec.Static = true
-	spec.Namespace = cmp.Or(spec.Namespace, "default")
-	return spec, nil
+	pod.Spec.UID, pod.Spec.Static = static.Metadata.UID, true
+	return pod, nil
 }
 
-// decodeStaticPod decodes a manifest as a kubelet of this release does. A name in the wrong case is an unknown field, except
-// for the kind.
-func decodeStaticPod(text []byte, release string) (*podObject, error) {
+// RefusalBy returns why the kubelet with these settings refuses the pod's pod-level resources, or nil if it accepts them.
+func (p *StaticPod) RefusalBy(settings config.Effective) error {
+	if p.podLevelErr != nil && decodesPodLevel.Has(settings.Release) {
+		return fmt.Errorf("in the pod-level resources, %w", p.podLevelErr)
+	}
+	if !validatesPodLevel.Has(settings.Release) || !settings.GateOn("PodLevelResources") {
+		return nil
+	}
+	podLevel := p.podLevel
+	// With this feature gate, only the API server applies the pod-level defaults, so a static pod gets none.
+	if p.Spec.Resources != nil && !settings.GateOn("PodLevelResourcesFixDefaulting") {
+		podLevel = withHugePageLimits(withDefaultRequests(podLevel, p.Spec.podLevelDefaults(podLevel.Limits)), podLevel.Requests)
+	}
+	return p.Spec.validatePodLevel(podLevel)
+}
+
+// decodeStaticPod decodes a manifest as a kubelet does. A name in the wrong case is an unknown field, except for the kind.
+func decodeStaticPod(text []byte) (*staticObject, error) {
 	doc, err := yamldoc.ToJSON(text)
 	if err != nil {
 		return nil, fmt.Errorf("not a manifest: %w", err)
@@ -89,19 +113,9 @@ func decodeStaticPod(text []byte, release string) (*podObject, error) {
 	if header.Kind != "Pod" {
 		return nil, fmt.Errorf("expected a Pod, found kind %q", header.Kind)
 	}
-	var pod staticPod
-	if err := kjson.UnmarshalCaseSensitivePreserveInts(doc, &pod); err != nil {
+	object := new(staticObject)
+	if err := kjson.UnmarshalCaseSensitivePreserveInts(doc, object); err != nil {
 		return nil, fmt.Errorf("not a manifest: %w", err)
-	}
-	object := &podObject{
-		Metadata: Metadata{Namespace: pod.Metadata.Namespace, Name: pod.Metadata.Name, UID: pod.Metadata.UID},
-		Spec:     podSpec{InitContainers: pod.Spec.InitContainers, Containers: pod.Spec.Containers, Overhead: pod.Spec.Overhead},
-	}
-	if pod.Spec.Resources != nil {
-		err := kjson.UnmarshalCaseSensitivePreserveInts(pod.Spec.Resources, &object.Spec.Resources)
-		if err != nil && decodesPodLevel.Has(release) {
-			return nil, fmt.Errorf("not a manifest: %w", err)
-		}
 	}
 	return object, nil
 }

@@ -33,7 +33,10 @@ func TestWhichKubeletsRefuseAStaticPod(t *testing.T) {
 	} {
 		text := fmt.Appendf(nil, "kind: Pod\nspec: {resources: {%s}, containers: [{name: c, resources: {%s}}]}", c.pod, c.container)
 		for release := range strings.FieldsSeq(all) {
-			_, err := ParseStaticPod(text, settingsOf(release, nil))
+			pod, err := ParseStaticPod(text)
+			if err == nil {
+				err = pod.RefusalBy(settingsOf(release, nil))
+			}
 			if want := slices.Contains(strings.Fields(c.refusedBy), release); (err != nil) != want || IsPastLimit(err) {
 				t.Errorf("%s: %s: got %v, want a refusal: %t", release, text, err, want)
 			}
@@ -43,9 +46,12 @@ func TestWhichKubeletsRefuseAStaticPod(t *testing.T) {
 
 func TestPodLevelResourcesAreValidatedOnlyWithTheirGate(t *testing.T) {
 	text := []byte("kind: Pod\nspec: {resources: {limits: {a.io/gpu: 1}}, containers: [{name: c}]}")
-	spec, err := ParseStaticPod(text, settingsOf("1.35", map[string]bool{"PodLevelResources": false}))
-	if err != nil || spec.Resources != nil {
-		t.Errorf("got %+v, %v; want a pod without pod-level resources", spec, err)
+	pod, err := ParseStaticPod(text)
+	if err != nil || pod.Spec.Resources != nil {
+		t.Fatalf("got %+v, %v; want a pod without pod-level resources", pod, err)
+	}
+	if err := pod.RefusalBy(settingsOf("1.35", map[string]bool{"PodLevelResources": false})); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -59,7 +65,7 @@ func TestOwnLimitsAreNoRefusalOfTheKubelet(t *testing.T) {
 		"containers: [{name: c, resources: {limits: {cpu: '1e99999'}}}]",
 		"containers: [{name: c, image: " + strings.Repeat("x", MaxManifest) + "}]",
 	} {
-		if _, err := ParseStaticPod([]byte("kind: Pod\nspec: {"+spec+"}"), settingsOf("1.37", nil)); !IsPastLimit(err) {
+		if _, err := ParseStaticPod([]byte("kind: Pod\nspec: {" + spec + "}")); !IsPastLimit(err) {
 			t.Errorf("%.60s: got %v, want a limit", spec, err)
 		}
 	}

@@ -27,16 +27,17 @@ func (o *podObject) toValidSpec() (*Spec, error) {
 	if spec.Resources == nil {
 		return spec, nil
 	}
-	defaulted := o.withHugePageLimits(*spec.WithPodLevelLimits().Resources)
+	defaulted := withHugePageLimits(*spec.WithPodLevelLimits().Resources, o.Spec.Resources.Requests)
 	return spec, spec.validatePodLevel(defaulted)
 }
 
 // withHugePageLimits adds to the pod-level resources the limits that Kubernetes takes from the containers: those of the
-// hugepages that the manifest names only in its containers. podLevel already has the default requests.
-func (o *podObject) withHugePageLimits(podLevel kubelet.Requirements) kubelet.Requirements {
+// hugepages that the manifest names only in its containers. podLevel already has the default requests, and written has
+// only those of the manifest.
+func withHugePageLimits(podLevel kubelet.Requirements, written kubelet.ResourceList) kubelet.Requirements {
 	limits := kubelet.ResourceList{}
 	for name, request := range podLevel.Requests {
-		if _, isWritten := o.Spec.Resources.Requests[name]; IsHugePages(name) && !isWritten {
+		if _, isWritten := written[name]; IsHugePages(name) && !isWritten {
 			limits[name] = request
 		}
 	}
