@@ -107,6 +107,9 @@ func TestInputPastALimit(t *testing.T) {
 		"the limit is 1 MiB":      func(n *podNode) { withHook(n, comment) },
 		"32 wrappers and scripts": func(n *podNode) { withHook(n, strings.Repeat("nice /bin/true\n", 40)) },
 		"the limit for a script":  func(n *podNode) { withHook(n, "a=12345678\n"+strings.Repeat("a=$a$a\n", 20)) },
+		"may delete": func(n *podNode) {
+			withHook(n, "rm -f /var/lib/kubelet/{"+strings.Repeat("other,", 40)+"cpu_manager_state}\n")
+		},
 		"more than 100 services": func(n *podNode) {
 			withHook(n, "")
 			repeated(n, 100, "etc/systemd/system/kubex%d.service", "[Service]\nExecStart=/bin/true\n")
@@ -178,4 +181,16 @@ func TestPodLevelResourcesAreInvalidOnlyFor135AndLater(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestEveryItemOfALongListIsChecked(t *testing.T) {
+	n := newPodNode(t, podNeeds{})
+	var taints []any
+	for i := range 1000 {
+		taints = append(taints, map[string]string{"key": fmt.Sprint("key", i), "effect": "NoSchedule"})
+	}
+	n.Config["registerWithTaints"] = taints
+	says(t, "verify"+n.flags(), exitGood)
+	n.Config["registerWithTaints"] = append(taints, map[string]string{"key": "last", "effect": "Never"})
+	says(t, "verify"+n.flags(), exitBad, "will not start")
 }
