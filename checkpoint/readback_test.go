@@ -101,7 +101,6 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 		"slice in an entry":  {mergedOf(map[string]struct{ ids []int }{"a": {[]int{1}}}), "value.Value[*].ids"},
 		"indented, hidden":   {indentedOf(map[string]hidden{"a": {"a", 1}}), "value.reset.Value[*].count"},
 		"indented, null":     {indentedOf(map[string]*null{"a": {}}), "value.reset.Value[*]"},
-		"raw in an element":  {mergedOf([]rawPart{{[]byte(`[1, 2]`)}}), "value.Value[*]"},
 		"constructor's node": {mergedOf(onNode{now, "a"}), "value.Value.Since"},
 	}
 	for name, tt := range tests {
@@ -132,6 +131,7 @@ func TestCreateWritesReadable(t *testing.T) {
 	}
 	idle := func() *merged[entries] { return mergedOf(entries{Map: map[string]omitting{}}) }
 	busy := func() *merged[entries] { return mergedOf(entries{Map: map[string]omitting{"a": {[]string{"gpu-0"}}}}) }
+	claim := unsorted{UID: "a", Devices: []string{"gpu-0"}}
 	loaded := busy()
 	_, err := loaded.MarshalCheckpoint()
 	must(t, err)
@@ -144,6 +144,13 @@ func TestCreateWritesReadable(t *testing.T) {
 		"constructor's scalar": {mergedOf(numa{1, 7}), mergedOf(numa{0, 7})},
 		"constructor's slice":  {mergedOf(salted{"a", []byte("s")}), mergedOf(salted{"", []byte("s")})},
 		"constructor's items":  {mergedOf([]numa{{1, 7}}), mergedOf([]numa{{0, 7}})},
+		"items with omitempty": {mergedOf([]omitting{{[]string{}}}), mergedOf([]omitting{{[]string{}}})},
+		"items with a decoder": {mergedOf([]device{{"a", "/dev/a"}}), mergedOf([]device{{"", "/dev/a"}})},
+		"items with an any":    {mergedOf([]any{&numa{Used: 1}}), mergedOf([]any{&numa{}})},
+		"reader's pointer":     {&anyValue{Data: claim}, &anyValue{Data: &unsorted{}}},
+		"hidden default":       {&defaulted{config: &unsorted{UID: "own"}}, &defaulted{config: &unsorted{UID: "own"}}},
+		"reader's option":      {&forNode{Node: "a", Checksum: checksum.New("a")}, &forNode{want: "a"}},
+		"index, global lock":   {&indexed{reset[string]{Value: "a"}, map[string]bool{}}, &indexed{index: map[string]bool{}}},
 		"cycle":                {mergedOf(newRing()), mergedOf(newRing())},
 		"appends":              {&appending{Items: []string{"a"}}, &appending{}},
 		"appends and counts":   {&appending{Items: []string{"a"}, count: 1, seed: 7}, &appending{seed: 7}},

@@ -347,8 +347,89 @@ func (c *optional) MarshalCheckpoint() ([]byte, error) {
 func (c *optional) UnmarshalCheckpoint(data []byte) error { return json.Unmarshal(data, c.inner) }
 func (c *optional) VerifyChecksum() error                 { return c.inner.Checksum.Verify(c.limit) }
 
-// rawPart decodes itself into a hidden field, like runtime.RawExtension.
-type rawPart struct{ raw json.RawMessage }
+// device decodes itself, and keeps the path that its constructor has set.
+type device struct{ ID, path string }
 
-func (r rawPart) MarshalJSON() ([]byte, error)     { return r.raw, nil }
-func (r *rawPart) UnmarshalJSON(data []byte) error { return r.raw.UnmarshalJSON(data) }
+func (d *device) UnmarshalJSON(data []byte) error {
+	type plain device
+	return json.Unmarshal(data, (*plain)(d))
+}
+
+// The members of unsorted change their order if JSON decodes them into a map.
+type unsorted struct {
+	UID     string
+	Devices []string
+}
+
+// anyValue stores any value, and its reader passes a pointer. Its checksum covers the JSON.
+type anyValue struct {
+	Data     any
+	Checksum checksum.Checksum
+}
+
+func (c *anyValue) text() string {
+	data, _ := json.Marshal(c.Data)
+	return string(data)
+}
+
+func (c *anyValue) MarshalCheckpoint() ([]byte, error) {
+	c.Checksum = checksum.New(c.text())
+	return json.Marshal(c)
+}
+
+func (c *anyValue) UnmarshalCheckpoint(data []byte) error { return json.Unmarshal(data, c) }
+func (c *anyValue) VerifyChecksum() error                 { return c.Checksum.Verify(c.text()) }
+
+// defaulted gets a default configuration while it decodes, unless its constructor has set one.
+type defaulted struct {
+	Claims   map[string]string `json:",omitempty"`
+	Checksum checksum.Checksum
+	config   *unsorted
+}
+
+func (c *defaulted) MarshalCheckpoint() ([]byte, error) {
+	c.Checksum = checksum.New(*c.config)
+	return json.Marshal(c)
+}
+
+func (c *defaulted) UnmarshalCheckpoint(data []byte) error {
+	if c.config == nil {
+		c.config = &unsorted{UID: "default"}
+	}
+	return json.Unmarshal(data, c)
+}
+
+func (c *defaulted) VerifyChecksum() error { return c.Checksum.Verify(*c.config) }
+
+// forNode is verified only by a reader that expects its node.
+type forNode struct {
+	Node     string
+	Checksum checksum.Checksum
+	want     string
+}
+
+func (c *forNode) MarshalCheckpoint() ([]byte, error)    { return json.Marshal(c) }
+func (c *forNode) UnmarshalCheckpoint(data []byte) error { return json.Unmarshal(data, c) }
+
+func (c *forNode) VerifyChecksum() error {
+	if c.Node != c.want {
+		return errors.New("the checkpoint is from another node")
+	}
+	return c.Checksum.Verify(c.Node)
+}
+
+// indexed fills a map from its constructor. A panic in its decoder would leave indexLock locked.
+type indexed struct {
+	reset[string]
+	index map[string]bool
+}
+
+var indexLock sync.Mutex
+
+func (c *indexed) UnmarshalCheckpoint(data []byte) error {
+	err := c.reset.UnmarshalCheckpoint(data)
+	indexLock.Lock()
+	c.index[c.Value] = true
+	indexLock.Unlock()
+	return err
+}

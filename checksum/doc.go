@@ -42,7 +42,7 @@
 //
 //   - The reader's constructor could supply what is missing, such as an empty map or an unexported field. That includes
 //     the elements of a slice, but not the entries of a map. A decoder that starts from a zero value rules this case out.
-//   - UnmarshalCheckpoint fails for another reason than the checksum, or the bytes may be meant for another type.
+//   - Decoding or verifying fails with an error that is not [ErrCorruptCheckpoint], or the bytes may be meant for another type.
 //   - The checkpoint holds something that the manager cannot imitate, such as a function, a channel or an atomic value.
 //   - The cause is not one of those above.
 //   - The checkpoint's methods block, for example on a global lock that the caller holds. Each write then waits a second or more.

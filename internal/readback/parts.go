@@ -1,7 +1,6 @@
 package readback
 
 import (
-	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
@@ -20,8 +19,8 @@ type part struct {
 // partsOf returns the parts of a scratch value.
 func partsOf(c Checkpoint) (parts []part) {
 	seen := map[any]bool{}
-	var walk func(p part)
-	walk = func(p part) {
+	var walk func(p part, inHiddenField bool)
+	walk = func(p part, inHiddenField bool) {
 		v := p.decoded
 		if v.Kind() == reflect.Interface && v.Elem().Kind() == reflect.Pointer {
 			v = v.Elem()
@@ -30,17 +29,20 @@ func partsOf(c Checkpoint) (parts []part) {
 		case v.Kind() == reflect.Pointer && !v.IsNil():
 			if !seen[v.Interface()] {
 				seen[v.Interface()] = true
-				walk(part{p.index, p.path, p.hidden, v.Elem()})
+				walk(part{p.index, p.path, p.hidden, v.Elem()}, inHiddenField)
 			}
 		case v.Kind() == reflect.Struct && !isSync(v.Type()) && !isDecodedWhole(v.Type()):
+			isWrapper := !slices.ContainsFunc(slices.Collect(v.Type().Fields()), isStored)
 			for field, value := range addressable(v).Fields() {
-				walk(part{slices.Concat(p.index, field.Index), p.path + "." + field.Name, isHidden(field), exposed(value)})
+				// In a wrapper, a hidden field leads to the data. Beside stored fields, all that it contains is hidden too.
+				hidden := inHiddenField || isHidden(field)
+				walk(part{slices.Concat(p.index, field.Index), p.path + "." + field.Name, hidden, exposed(value)}, hidden && (inHiddenField || !isWrapper))
 			}
 		default:
 			parts = append(parts, p)
 		}
 	}
-	walk(part{decoded: reflect.ValueOf(c)})
+	walk(part{decoded: reflect.ValueOf(c)}, false)
 	return parts
 }
 
@@ -108,7 +110,7 @@ func suppliesFor(parts []part, hidden bool, written Checkpoint) (supplies []supp
 		case want.IsZero():
 		case kind == reflect.Pointer:
 			add(true, func() reflect.Value { return reflect.New(typ.Elem()) })
-		case kind == reflect.Interface && !p.hidden && want.Elem().Kind() != reflect.Pointer: // JSON decodes only into a pointer
+		case kind == reflect.Interface && !p.hidden && isScalar(want.Elem().Type()): // the reader may pass a pointer to any other value
 		case kind != reflect.Map && kind != reflect.Slice:
 			return nil, false
 		case want.Len() == 0:
@@ -124,19 +126,22 @@ func suppliesFor(parts []part, hidden bool, written Checkpoint) (supplies []supp
 	return supplies, true
 }
 
-// needsConstructor reports whether a type has a hidden field or a map with omitempty, outside the entries of its maps.
-// A type that decodes itself does not count, because it normally replaces all its fields.
+// needsConstructor reports whether a type has a hidden field, an interface, or a map or slice with omitempty, outside the entries
+// of its maps.
 func needsConstructor(t reflect.Type, seen map[reflect.Type]bool) bool {
-	if seen[t] || reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()) {
+	if seen[t] || isDecodedWhole(t) {
 		return false
 	}
 	seen[t] = true
 	switch t.Kind() {
+	case reflect.Interface:
+		return true
 	case reflect.Pointer, reflect.Slice, reflect.Array:
 		return needsConstructor(t.Elem(), seen)
 	case reflect.Struct:
 		for field := range t.Fields() {
-			if isHidden(field) || (isOmitted(field) && field.Type.Kind() == reflect.Map) || needsConstructor(field.Type, seen) {
+			isCollection := field.Type.Kind() == reflect.Map || field.Type.Kind() == reflect.Slice
+			if isHidden(field) || (isOmitted(field) && isCollection) || needsConstructor(field.Type, seen) {
 				return true
 			}
 		}
@@ -215,12 +220,15 @@ func isSync(t reflect.Type) bool { return t.PkgPath() == "sync" || t.PkgPath() =
 
 // isDecodedWhole reports whether decoding is known to replace a struct's unexported fields, so that no constructor can set them.
 func isDecodedWhole(t reflect.Type) bool {
-	return t == reflect.TypeFor[time.Time]() || (t.PkgPath() == "k8s.io/apimachinery/pkg/api/resource" && t.Name() == "Quantity")
+	isOfKubernetes := strings.HasPrefix(t.PkgPath(), "k8s.io/apimachinery/") && (t.Name() == "Quantity" || t.Name() == "RawExtension")
+	return t == reflect.TypeFor[time.Time]() || isOfKubernetes
 }
 
 func isHidden(field reflect.StructField) bool {
 	return (!field.IsExported() && !field.Anonymous) || field.Tag.Get("json") == "-"
 }
+
+func isStored(field reflect.StructField) bool { return !isHidden(field) && !isSync(field.Type) }
 
 func isOmitted(field reflect.StructField) bool {
 	return strings.Contains(field.Tag.Get("json"), ",omit")

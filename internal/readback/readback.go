@@ -45,7 +45,10 @@ type history struct {
 // nil if the checksum would match, or if it cannot tell.
 func (c *Checker) Check(written Checkpoint, data []byte) (refusal error) {
 	typ := reflect.TypeOf(written)
-	past := c.types[typ]
+	past, known := c.types[typ]
+	if !known { // a decoder that writes to a nil map would panic, perhaps while it holds a lock
+		past.needsMaps = true
+	}
 	if past.stalls == maxStalls || isHandle(typ) {
 		return nil
 	}
@@ -198,7 +201,7 @@ func isSealedEarlier(empty Checkpoint, parts []part) bool {
 type outcome int
 
 const (
-	unknown  outcome = iota // the value cannot decode the bytes, or a method panics
+	unknown  outcome = iota // a method panics, or fails for another reason than the checksum
 	verified                // the checksum matches
 	mismatch                // the checksum does not match
 )
@@ -207,15 +210,16 @@ const (
 func read(scratch Checkpoint, data []byte) (result outcome) {
 	defer func() { _ = recover() }()
 	err := scratch.UnmarshalCheckpoint(bytes.Clone(data)) // a decoder may work in place
+	if err == nil {
+		err = scratch.VerifyChecksum()
+	}
 	switch {
-	case errors.Is(err, checksum.ErrCorruptCheckpoint): // some decoders verify the checksum themselves
-		return mismatch
-	case err != nil:
-		return unknown
-	case scratch.VerifyChecksum() != nil:
+	case err == nil:
+		return verified
+	case errors.Is(err, checksum.ErrCorruptCheckpoint):
 		return mismatch
 	}
-	return verified
+	return unknown
 }
 
 // start calls f in a new goroutine. The channel delivers the result of f, or a zero value if f panics.
