@@ -135,7 +135,7 @@ func (inf *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 		}
 		return
 	}
-	isSharedPool := inf.isSharedPool(ctr.CPUs)
+	isSharedPool := inf.runsInSharedPool(ctr)
 	createdExclusive := inf.isAssignable(ctr.InitialCPUs, ctr.Asked)
 	switch {
 	case !hasRequestedSize && !isSharedPool: // for example, a plugin of the runtime has added a CPU to the assignment
@@ -151,14 +151,20 @@ func (inf *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	}
 }
 
-// isSharedPool reports whether cpus are the shared pool. They may include the exclusive CPUs of other containers, because the
-// kubelet takes some seconds to move a container off those.
-func (inf *Inferred) isSharedPool(cpus cpuset.CPUSet) bool {
-	pool := inf.certainlyShared()
-	if pool.IsEmpty() { // no container shows where the pool is
-		pool = inf.unassigned
+// runsInSharedPool reports whether a container's cpuset is the shared pool. The set may include the exclusive CPUs of other
+// containers, because the kubelet takes some seconds to move a container off those.
+func (inf *Inferred) runsInSharedPool(ctr running.Container) bool {
+	notExclusive := ctr.CPUs.Intersection(inf.unassigned)
+	if notExclusive.Equals(inf.unassigned) || inf.isKnownSharedSet(ctr.CPUs) {
+		return true
 	}
-	return inf.isKnownSharedSet(cpus) || cpus.Intersection(inf.unassigned).Equals(pool)
+	if pool := inf.certainlyShared(); !pool.IsEmpty() {
+		return notExclusive.Equals(pool)
+	}
+	// No other container shows the pool, which can lack CPUs that ended init containers keep. A reserved CPU is a sign of the
+	// pool, unless the other CPUs are just as many as the container requests.
+	unreserved := ctr.CPUs.Difference(inf.Reserved)
+	return unreserved.Size() < ctr.CPUs.Size() && unreserved.Size() != ctr.Asked
 }
 
 // mayBeUnseenSharedPool reports whether a container's cpuset may be the shared pool, when no other container shows
@@ -258,7 +264,7 @@ func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted
 	mayHaveAssignment := ctr.Asked > 0 && !ctr.CPUs.IsEmpty() && !inf.CPUs.IsEmpty()
 	if wasExclusive {
 		a.CPUs = ctr.CPUs
-	} else if a.Restarts && mayHaveAssignment && !inf.isSharedPool(ctr.CPUs) {
+	} else if a.Restarts && mayHaveAssignment && !inf.runsInSharedPool(ctr) {
 		inf.addCPUAmbiguity(a, "is waiting to restart, and ran on CPUs %s, which are neither an assignment nor the shared pool", ctr.CPUs)
 	}
 	if a.Restarts { // otherwise it is normally a completed init container, whose memory has been reused or released
