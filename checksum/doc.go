@@ -48,5 +48,8 @@
 //   - The checkpoint's methods block, for example on a global lock that the caller holds. Each write then waits a second or more.
 //     After three such writes in a row, the manager stops checking that type.
 //
+// The manager assumes that decoding replaces the entries of a map. It can therefore refuse a readable checkpoint if the checksum
+// covers a hidden field that the decoder copies from the constructor's entries. Leave such a field out of the checksum.
+//
 // All functions are safe for concurrent use.
 package checksum

@@ -1,6 +1,7 @@
 package readback
 
 import (
+	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
@@ -220,8 +221,8 @@ func isSync(t reflect.Type) bool { return t.PkgPath() == "sync" || t.PkgPath() =
 
 // isDecodedWhole reports whether decoding is known to replace a struct's unexported fields, so that no constructor can set them.
 func isDecodedWhole(t reflect.Type) bool {
-	isOfKubernetes := strings.HasPrefix(t.PkgPath(), "k8s.io/apimachinery/") && (t.Name() == "Quantity" || t.Name() == "RawExtension")
-	return t == reflect.TypeFor[time.Time]() || isOfKubernetes
+	decodesItself := reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]())
+	return t == reflect.TypeFor[time.Time]() || (decodesItself && strings.HasPrefix(t.PkgPath(), "k8s.io/apimachinery/"))
 }
 
 func isHidden(field reflect.StructField) bool {

@@ -97,3 +97,26 @@ func TestCheckOfDevicesWaitsForAPodThatIsDeletedByForce(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingDeviceFileOfAnOldKubeletAsksForThePods(t *testing.T) {
+	n := newNodeWithoutRequests(t, podNeeds{extended: oneGPU})
+	n.kubeletRuns = false
+	delete(n.Files, fakenode.DeviceFile)
+	flags := n.write(true)
+	listenAt(t, flags[1]+"/var/lib/kubelet/device-plugins/other.sock")
+	says(t, "verify --root "+flags[1], exitUndecided, "find out which pods have devices: ", "--pods -")
+	says(t, "verify "+strings.Join(flags, " "), exitBad, "kubectl cordon")
+}
+
+func TestPlanSaysIfFewDigitsOfTheChecksumAreLeft(t *testing.T) {
+	const unconfirmed = "no checksum confirms these entries"
+	for _, digits := range []int{0, 4, 5} {
+		n := newPodNode(t, podNeeds{extended: oneGPU})
+		file := string(n.Files[fakenode.DeviceFile])
+		n.Files[fakenode.DeviceFile] = []byte(file[:strings.LastIndex(file, ":")+1+digits])
+		_, said := runWithInput("", append([]string{"fix", "--dry-run"}, n.write(false)...)...)
+		if !strings.Contains(said, "complete the checksum that was cut off") || strings.Contains(said, unconfirmed) != (digits < 5) {
+			t.Errorf("with %d digits:\n%s", digits, said)
+		}
+	}
+}

@@ -154,6 +154,8 @@ func (e evidence) deviceFileGap() *gap.Gap {
 	switch silent := e.Node.SilentSockets; {
 	case e.canRewriteDeviceFile():
 		next = inOneLine(e.command.rewriteDeviceFile())
+	case mayHaveRequests && in.PluginSockets == startup.SocketsFound && e.mayGetSpecs() && !e.mayLackAPIServer():
+		next = "find out which pods have devices: " + e.command.questionWithPodList()
 	case mayHavePlugin && e.nodeShowsMore():
 		next = e.command.verifyOnNode()
 	case silent != nil:

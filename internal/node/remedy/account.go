@@ -28,6 +28,8 @@ func WithAccounts(c Change) Change {
 	return c
 }
 
+const unconfirmedEntries = "no checksum confirms these entries, so any edit of them is kept"
+
 // setAccount sets s.Edit and s.Effect. old is the file before the step.
 func (s *Step) setAccount(old []byte) {
 	if s.Does == Renew { // its line says that nothing is kept
@@ -45,7 +47,7 @@ func (s *Step) setAccount(old []byte) {
 		before = readCopies(diagnosis.HalfMended(s.Undone), s.file.Kind)
 	}
 	if s.Does == Salvage && !before.isPartial && !before.confirmed {
-		s.Edit = []string{"no checksum confirms these entries, so any edit of them is kept"}
+		s.Edit = []string{unconfirmedEntries}
 	}
 	s.Effect = s.describeEffect(before, after)
 	if s.Does != Restore {

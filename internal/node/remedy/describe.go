@@ -34,6 +34,9 @@ func (s *Step) describe(file string, releases []string) string {
 	case Assign:
 		return "add entries for containers that are not running"
 	case Salvage:
+		if s.completesChecksum {
+			return "complete the checksum that was cut off"
+		}
 		return "keep the entries that can still be read"
 	case Renew:
 		return "write a valid file without assignments"

@@ -120,8 +120,8 @@ type Step struct {
 	Undone *kubelet.Explanation `json:"undone,omitempty"`
 	// Evidence names the source of each entry that a Rebuild or Assign step writes.
 	Evidence []Evidence `json:"evidence,omitempty"`
-	// Edit describes the edit that the step keeps. Effect describes the changes of content that What does not name. Only
-	// WithAccounts sets these two.
+	// Edit describes the edit that the step keeps. Effect describes the changes of content that What does not name. They
+	// are complete only after WithAccounts.
 	Edit   []string `json:"edit,omitempty"`
 	Effect []string `json:"effect,omitempty"`
 
@@ -133,6 +133,8 @@ type Step struct {
 	freedPods   []string         // the pods without a cgroup whose entries it drops to make room
 	// mayHideResize is set if no pod runs, and the step drops the record of the resources that pods had before a pending resize.
 	mayHideResize bool
+	// completesChecksum is set for a Salvage of a file that lacks only the end of its checksum.
+	completesChecksum bool
 }
 
 // Lossy reports whether an operator has to accept any change of the plan.

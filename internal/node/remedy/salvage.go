@@ -21,7 +21,7 @@ func (p *planner) salvage(file string) *Step {
 	// readable is a complete file, encoded anew with its checksum. If it starts with all of old, it only adds what was cut off.
 	lacksOnlyEndOfChecksum := truncated && bytes.HasPrefix(readable, old) && endsInChecksum().Match(old)
 	if lacksOnlyEndOfChecksum { // nothing is lost
-		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}
+		return completeChecksum(old, readable)
 	}
 	// One entry makes the kubelet check every pod that requests its resource. With a part of the device file, the kubelet can
 	// therefore reject running pods that it would keep with the damaged file.
@@ -55,6 +55,16 @@ func (p *planner) salvage(file string) *Step {
 	}
 	if step.Basis == "" || step.lossUnknown {
 		step.Basis = "the file cannot be repaired without a loss"
+	}
+	return step
+}
+
+// completeChecksum returns the step that replaces a file which ends within its checksum by the complete file.
+func completeChecksum(cut, complete []byte) *Step {
+	const convincingDigits = 5 // an edited file has the same five digits in about 1 of 100,000 cases
+	step := &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: complete, completesChecksum: true}
+	if digits := len(cut) - len(bytes.TrimRight(cut, "0123456789")); digits < convincingDigits {
+		step.Edit = []string{unconfirmedEntries}
 	}
 	return step
 }

@@ -53,7 +53,8 @@ func (c *trial) checkFixOnNode(target ...string) {
 	isEditSigned := !bytes.Equal(c.original, c.sample)
 	// A file that has lost its end has no checksum that would show an edit. docs/safety.md states this exception.
 	lacksEnd := json.NewDecoder(bytes.NewReader(c.blob)).Decode(new(json.RawMessage)) != nil
-	isSalvaged := lacksEnd && strings.Contains(fixed.stdout, "keep the entries that can still be read")
+	isSalvaged := lacksEnd && (strings.Contains(fixed.stdout, "keep the entries that can still be read") ||
+		strings.Contains(fixed.stdout, "complete the checksum that was cut off"))
 	if !isEditSigned && !isSalvaged {
 		changes := kubelet.Changes(judge(c.sample, c.kind).Content, judge(written, c.kind).Content)
 		c.require(len(changes) == 0, 5, "an edit gets no new checksum", changes, fixed)
