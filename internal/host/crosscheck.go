@@ -1,6 +1,7 @@
 package host
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"path"
@@ -29,8 +30,9 @@ var errWindows = errors.New("the kubelet runs on Windows, and ckpt simulates onl
 
 // crossCheck compares the kubelet, its configuration and its state files, and adds a gap where they show that the
 // simulation cannot be trusted. It skips a check if an earlier gap already rules out the simulation.
-func (ch crossChecker) crossCheck() {
-	for _, check := range []func(){ch.checkRelease, ch.checkWindows, ch.checkVendorFields} {
+func (ch crossChecker) crossCheck(ctx context.Context) {
+	checkFields := func() { ch.checkVendorFields(ctx) }
+	for _, check := range []func(){ch.checkRelease, ch.checkWindows, checkFields} {
 		if !ch.snap.Gaps.Has(gap.Model) { // nothing says yet that ckpt cannot model this kind of kubelet
 			check()
 		}

@@ -210,7 +210,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.readStoppedDevicePods(ctx)
 	r.readOutage(ctx)
 	addLimitGap()
-	crossChecker{r.snap, r.files, r.opts}.crossCheck()
+	crossChecker{r.snap, r.files, r.opts}.crossCheck(ctx)
 	return r.snap, nil
 }
 

@@ -2,6 +2,7 @@ package host
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -88,14 +89,20 @@ func (ch crossChecker) checkVendorPolicies() {
 }
 
 // checkVendorFields adds a gap if a kubelet runs with a state file whose checksum may cover a field that no upstream kubelet has.
-// The upstream kubelet would refuse that file, but the running one has probably written it.
-func (ch crossChecker) checkVendorFields() {
+// The upstream kubelet would refuse that file, but the running one has probably written it. That doubt does not apply if the checksum
+// shows how the file was damaged.
+func (ch crossChecker) checkVendorFields(ctx context.Context) {
 	startsAgain := ch.snap.Kubelet.Running && !ch.snap.Since.Binary // the next start is that of the same binary
 	if !startsAgain || ch.opts.isReleaseNamed() {
 		return
 	}
+	provesDamage := func(e kubelet.Explanation) bool {
+		hasOriginal := e.Was != nil && e.Confidence != kubelet.Possible
+		return e.Kind != kubelet.KindUnknown && (hasOriginal || e.Confidence == kubelet.Certain)
+	}
 	for _, name := range sorted.Keys(ch.snap.Files) {
-		if field := finding.First(ch.snap.Verdict(name).Findings, finding.Unverifiable); field != nil {
+		field := finding.First(ch.snap.Verdict(name).Findings, finding.Unverifiable)
+		if field != nil && !slices.ContainsFunc(ch.snap.Diagnose(ctx, name), provesDamage) {
 			ch.addMaybePatchedGap(fmt.Errorf("this kubelet may be patched, because it runs with the unknown field %q in %s", field.Path, name))
 			return
 		}

@@ -2,6 +2,7 @@ package host
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path"
 	"reflect"
@@ -10,11 +11,13 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
+	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
 )
@@ -171,7 +174,7 @@ func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, e
 	}
 	// A manifest that is older than the kubelet's last start has already been read by that kubelet.
 	writtenSinceLastStart := editMayBePending && manifest.written.After(lastStart(r.files))
-	if writtenSinceLastStart && r.isNewerThanPod(manifest, uid, evidence.Cgroups[uid]) {
+	if writtenSinceLastStart && r.isNewerThanPod(manifest.written, uid, evidence.Cgroups[uid]) {
 		return uid, inventory.Rewritten
 	}
 	return uid, inventory.Unedited
@@ -225,12 +228,19 @@ func (r staticPodReader) parseManifests(paths []string) (manifestFiles, inventor
 	files.Limit = inventory.MaxManifest
 	// Only a state file can be caught between two writes of the kubelet, so a manifest is never read again.
 	files.IsMidUpdate = nil
+	files.OnLimit = nil // the limit matters only for a file that may be a manifest
 	found := manifestFiles{valid: map[node.Pod][]staticManifest{}}
 	dirState := inventory.DirRead
 	totalSize := 0
 	for _, file := range paths {
 		content, err := files.ReadFile(r.files.pathInRoot(file), nil)
+		if head := content.Bytes; len(head) >= input.HeadSize && !mayBeManifest(head[:input.HeadSize]) {
+			content.Bytes = slices.Clone(head[:input.HeadSize])
+			found.invalid = append(found.invalid, invalidFile{path: file, content: content, err: errNoManifest})
+			continue
+		}
 		if err != nil {
+			r.files.root.ReportLimit(err)
 			if !r.files.isDir(file) { // the kubelet ignores subdirectories
 				dirState = inventory.DirUnknown
 			}
@@ -247,6 +257,9 @@ func (r staticPodReader) parseManifests(paths []string) (manifestFiles, inventor
 			return manifestFiles{}, inventory.DirUnknown
 		}
 		pod, err := inventory.ParseStaticPod(content.Bytes)
+		if errors.Is(err, quantity.ErrTooLarge) {
+			err = quantity.ErrTooLarge // without the text of the manifest, because archives record the error
+		}
 		if inventory.IsPastLimit(err) {
 			r.files.reportLimit(file, secret.ParseError(err))
 			dirState = inventory.DirUnknown
@@ -278,14 +291,14 @@ func (r staticPodReader) parseManifests(paths []string) (manifestFiles, inventor
 // isNewerThanPod reports whether a manifest was written after a container of the pod with this UID was created. observed is
 // the running pod, or nil if it does not run, as after a boot. In that case the manifest is compared with the pod's log
 // directory, but only on a running system, because the times in a copy mean nothing.
-func (r staticPodReader) isNewerThanPod(manifest staticManifest, uid string, observed *running.Pod) bool {
+func (r staticPodReader) isNewerThanPod(written time.Time, uid string, observed *running.Pod) bool {
 	if observed == nil {
 		name := r.loggedPods[uid]
 		logs, err := r.files.root.Stat(path.Join("/var/log/pods", name.Namespace+"_"+name.Name+"_"+uid))
-		return err == nil && r.snap.Live && manifest.written.After(logs.ModTime())
+		return err == nil && r.snap.Live && written.After(logs.ModTime())
 	}
 	return slices.ContainsFunc(observed.Containers, func(c running.Container) bool {
-		return !c.Created.IsZero() && manifest.written.After(c.Created)
+		return !c.Created.IsZero() && written.After(c.Created)
 	})
 }
 

@@ -1,7 +1,9 @@
 package host
 
 import (
+	"bytes"
 	"cmp"
+	"errors"
 	"path"
 	"slices"
 	"strings"
@@ -39,19 +41,40 @@ func (r staticPodReader) releasesRefusing(pod *inventory.StaticPod) (releases []
 	return releases, why
 }
 
-// nameField finds the value of each key "name" in YAML or JSON that may not parse.
-var nameField = lazyregexp.New(`\bname["']?\s*:\s*["']?([a-z0-9][-a-z0-9.]*)`)
+var errNoManifest = errors.New("not a manifest: it is not YAML or JSON")
 
-// podNames returns the names of the pods for which the file may be meant. isAnonymous is set if the file is named like a manifest,
-// but its content has no name at all, as after a power cut.
-func (f invalidFile) podNames() (names map[string]bool, isAnonymous bool) {
+// mayBeManifest reports whether a large file may be a manifest, judging by its first bytes. It is false for a file such as a
+// database or an archive.
+func mayBeManifest(head []byte) bool {
+	if bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff")) { // YAML may be in UTF-16
+		return true
+	}
+	hasKeyOrComment := bytes.ContainsAny(head, ":#")
+	return !bytes.Contains(head, []byte{0}) && (hasKeyOrComment || len(bytes.TrimSpace(head)) == 0)
+}
+
+var (
+	// nameField finds the value of each key "name" in YAML or JSON that may not parse.
+	nameField   = lazyregexp.New(`\bname["']?\s*:\s*["']?([a-z0-9][-a-z0-9.]*)`)
+	commentLine = lazyregexp.New(`(?m)^[ \t]*#.*`)
+)
+
+// podNames returns the names of the pods for which the file may be meant. isWiped is set if the file is named like a manifest,
+// but is empty or has only NUL bytes, as after a failed write.
+func (f invalidFile) podNames() (names map[string]bool, isWiped bool) {
 	extension := path.Ext(f.path)
+	isNamedLikeManifest := slices.Contains([]string{".yaml", ".yml", ".json", ".manifest"}, extension)
+	text := commentLine().ReplaceAll(f.content.Bytes, nil)
+	isCommentedOut := len(text) < len(f.content.Bytes) && len(bytes.Trim(text, "- \t\r\n")) == 0 // which stops the pod on purpose
+	isBinary := !isNamedLikeManifest && bytes.Contains(text, []byte{0})                          // such as an archive of manifests
+	if isCommentedOut || isBinary {
+		return nil, false
+	}
 	names = map[string]bool{strings.TrimSuffix(path.Base(f.path), extension): true}
-	matches := nameField().FindAllSubmatch(f.content.Bytes, -1)
-	for _, match := range matches {
+	for _, match := range nameField().FindAllSubmatch(text, -1) {
 		names[string(match[1])] = true
 	}
-	return names, matches == nil && slices.Contains([]string{".yaml", ".yml", ".json", ".manifest"}, extension)
+	return names, isNamedLikeManifest && len(bytes.Trim(text, "\x00 \t\r\n")) == 0
 }
 
 // matchInvalidFiles returns the running static pods that have an invalid manifest and no valid one, sorted by UID. uids are the
@@ -64,13 +87,15 @@ func (r staticPodReader) matchInvalidFiles(
 		if r.hasOutlivedReading(file) {
 			continue
 		}
-		names, isAnonymous := file.podNames()
+		names, isWiped := file.podNames()
 		for pod, candidates := range uids {
 			uid := candidates[0] // a running pod comes first
 			hasValid := slices.ContainsFunc(manifests.valid[pod], func(m staticManifest) bool { return !m.isRefused || file.releases == nil })
 			lacksManifest := running.IsStaticUID(uid) && evidence.Cgroups[uid] != nil && !hasValid
 			_, hasMatch := byPod[uid]
-			isMeant := names[strings.TrimSuffix(pod.Name, "-"+r.snap.Name)] || (isAnonymous && !hasMatch)
+			// A file that was already empty when the pod was created cannot be its manifest.
+			mayBeWipedManifest := isWiped && !hasMatch && r.isNewerThanPod(file.content.Written, uid, evidence.Cgroups[uid])
+			isMeant := names[strings.TrimSuffix(pod.Name, "-"+r.snap.Name)] || mayBeWipedManifest
 			if lacksManifest && isMeant {
 				byPod[uid] = inventory.InvalidManifest{Pod: uid, File: secret.Path(file.path), Why: secret.Text(file.err.Error()),
 					Releases: file.releases}

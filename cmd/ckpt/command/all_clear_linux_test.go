@@ -180,3 +180,13 @@ func TestFieldOfAPatchedKubelet(t *testing.T) {
 		t.Error("ckpt fix --boot has dropped the field")
 	}
 }
+
+func TestProvedDamageIsNotTakenForAPatch(t *testing.T) {
+	n := newPodNode(t, podNeeds{})
+	n.UseFilesOf("1.36", "1.29/static-3pods")
+	n.ReplaceText(fakenode.CPUFile, "defaultCpuSet", "defaultCpuSat")
+	n.kubeletRuns = true
+	root := n.write(false)[1]
+	saysAlsoOfArchive(t, root, exitBad, "will not start")
+	saysNot(t, "verify --root "+root, "patched")
+}

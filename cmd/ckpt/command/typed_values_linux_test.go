@@ -20,6 +20,7 @@ func TestSetTakesOneSetting(t *testing.T) {
 		"systemReserved.memory=1Gi,cpu=2":                           true,
 		"node-labels=a=b,systemReserved.cpu=2":                      true,
 		"kube-reserved=cpu=1,memory=1Gi,cpu-manager-policy=none":    true,
+		"node-labels=env=prod,logging=true,cloud-provider=aws":      false,
 		"reservedSystemCPUs=0,1":                                    false,
 		"kube-reserved=cpu=1,memory=1948Mi":                         false,
 		"node-labels=a=b,example.com/c=d":                           false,
@@ -31,6 +32,7 @@ func TestSetTakesOneSetting(t *testing.T) {
 			t.Errorf("%s: exit code %d, want a refusal: %t\n%s", setting, code, wantsRefusal, out+errs)
 		}
 	}
+	says(t, "verify --set kubeReserved=cpu=1,memory=1Gi --root "+dir, exitUsage, "kubeReserved.cpu=")
 }
 
 func TestVariableMustMeanTheSameToSystemd(t *testing.T) {

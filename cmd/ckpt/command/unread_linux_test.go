@@ -52,10 +52,13 @@ func TestInvalidManifestOfARunningPod(t *testing.T) {
 		want       string
 	}{
 		"not YAML":          {api, valid + "\n\t{", exitBad, "api.yaml is invalid"},
-		"another kind":      {manifestDir + "10-control", strings.Replace(valid, "Pod", "Pud", 1), exitBad, "expected a Pod"},
+		"another kind":      {manifestDir + "10-control", strings.Replace(valid, "Pod", "Pud", 1), exitBad, "10-control is invalid"},
 		"empty":             {manifestDir + "control.yaml", "", exitBad, "control.yaml is invalid"},
 		"with a secret":     {api, valid + "\npassword: *hunter2\n", exitBad, "api.yaml is invalid"},
 		"deleted":           {manifestDir + "README", "Put manifests here.", exitGood, "the kubelet stops static pods"},
+		"unrelated":         {manifestDir + "kustomization.yaml", "resources: []\n", exitGood, "the kubelet stops static pods"},
+		"commented out":     {api, "#" + strings.ReplaceAll(valid, "\n", "\n#"), exitGood, "the kubelet stops static pods"},
+		"in an archive":     {manifestDir + "api.tar", "api.yaml\x00" + valid, exitGood, "the kubelet stops static pods"},
 		"that of a new pod": {manifestDir + "new.yaml", "metadata: {name: new", exitGood, "the kubelet stops static pods"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -64,6 +67,7 @@ func TestInvalidManifestOfARunningPod(t *testing.T) {
 			delete(n.Others, api)
 			n.Others[c.file] = c.text
 			n.Write(root)
+			setModTime(t, root+"/"+c.file, time.Now().Add(time.Minute))
 			saysAlsoOfArchive(t, root, c.code, c.want)
 			saysNot(t, "verify -o json --root "+root, "hunter2")
 		})
@@ -83,6 +87,44 @@ func TestInvalidManifestOfARunningPod(t *testing.T) {
 	says(t, "verify --root "+root, exitBad, "api.yaml is invalid")
 }
 
+func TestOldEmptyFileIsNoPodsManifest(t *testing.T) {
+	n, root := pinnedControlPlane(t), t.TempDir()
+	delete(n.Others, manifestDir+"api.yaml")
+	n.Others[manifestDir+"other.yaml"] = ""
+	n.Write(root)
+	setModTime(t, root+"/"+manifestDir+"other.yaml", time.Unix(1, 0))
+	says(t, "verify --root "+root, exitGood, "the kubelet stops static pods")
+}
+
+func TestArchiveHasNoTextOfAnInvalidManifest(t *testing.T) {
+	n, root := pinnedControlPlane(t), t.TempDir()
+	n.Others[manifestDir+"api.yaml"] = "kind: swordfish\n"
+	n.Write(root)
+	says(t, "verify --root "+root, exitBad, "expected a Pod")
+	archive := collected(t, root)
+	says(t, "verify "+archive, exitBad, "api.yaml is invalid")
+	saysNot(t, "verify -o json "+archive, "swordfish")
+}
+
+func TestHarmlessInputReachesNoLimit(t *testing.T) {
+	n := newPodNode(t, podNeeds{pinned: true})
+	n.Config["staticPodPath"] = "/" + manifestDir
+	for i, size := range []int{3 << 20, 3 << 19, 3 << 19} {
+		n.Others[fmt.Sprint(manifestDir, "snapshot.db", i)] = strings.Repeat("a:\x00", size/3)
+	}
+	n.Others[kubeletUnit] = "[Service]\nExecStartPre=/opt/hook\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml\n"
+	n.Others["opt/hook"] = "#!/bin/sh\n" + strings.Repeat("egrep -q a /etc/x\n", 60)
+	n.Others["usr/bin/egrep"] = "#!/bin/sh\nexec grep -E \"$@\"\n"
+	saysAlsoOfArchive(t, n.write(false)[1], exitGood)
+}
+
+func TestStepsEndAlthoughAnInputIsPastALimit(t *testing.T) {
+	n := newPodNode(t, podNeeds{pinned: true})
+	n.Config["staticPodPath"], n.kubeletRuns = "/"+manifestDir, true
+	n.Others[manifestDir+"a.yaml"] = strings.Repeat("#", 3<<20)
+	says(t, "verify --set cpuManagerPolicy=none --root "+n.write(false)[1], exitBad, "never exits 0")
+}
+
 func TestInputPastALimit(t *testing.T) {
 	repeated := func(n *podNode, count int, pattern, text string) {
 		for i := range count {
@@ -90,7 +132,7 @@ func TestInputPastALimit(t *testing.T) {
 		}
 	}
 	withHook := func(n *podNode, script string) {
-		n.Others[kubeletUnit] = "[Service]\nExecStartPre=/opt/hook\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml\n"
+		n.Others[kubeletUnit] = "[Service]\nExecStartPre=/opt/hook\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml $ARGS\n"
 		n.Others["opt/hook"] = "#!/bin/sh\n" + script
 	}
 	comment := "#" + strings.Repeat("x", 1<<20) + "\n"
@@ -104,7 +146,11 @@ func TestInputPastALimit(t *testing.T) {
 		"the limit for all backups": func(n *podNode) {
 			repeated(n, 3, "var/lib/kubelet/cpu_manager_state.ckpt-backup-%d", strings.Repeat(comment, 9))
 		},
-		"the limit is 1 MiB":      func(n *podNode) { withHook(n, comment) },
+		"the limit is 1 MiB": func(n *podNode) { withHook(n, comment) },
+		"may delete files": func(n *podNode) { // the hook cannot change the flags
+			withHook(n, comment)
+			n.Others[kubeletUnit] = strings.Replace(n.Others[kubeletUnit], " $ARGS", "", 1)
+		},
 		"32 wrappers and scripts": func(n *podNode) { withHook(n, strings.Repeat("nice /bin/true\n", 40)) },
 		"the limit for a script":  func(n *podNode) { withHook(n, "a=12345678\n"+strings.Repeat("a=$a$a\n", 20)) },
 		"may delete": func(n *podNode) {

@@ -131,7 +131,7 @@ func (r *Reader) Names(dir string) (names []string, err error) {
 
 // Entries returns all that is in a directory, sorted by name.
 func (r *Reader) Entries(dir string) (entries []Entry, err error) {
-	defer func() { r.reportLimit(err) }()
+	defer func() { r.ReportLimit(err) }()
 	f, err := r.open(dir, requireDirectory)
 	if err != nil {
 		return nil, err

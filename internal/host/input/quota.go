@@ -40,8 +40,8 @@ func IsPastLimit(err error) bool {
 	return reason == TooLarge || reason == TooManyFiles || IsGap(err)
 }
 
-// reportLimit passes err to r.OnLimit if it is about a limit.
-func (r *Reader) reportLimit(err error) {
+// ReportLimit passes err to r.OnLimit if it is about a limit.
+func (r *Reader) ReportLimit(err error) {
 	if r.OnLimit != nil && err != nil && IsPastLimit(err) {
 		r.OnLimit(err)
 	}

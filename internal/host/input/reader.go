@@ -82,7 +82,7 @@ func (r *Reader) ReadFile(path string, buf []byte) (Contents, error) {
 	}
 	for reads := 1; ; reads++ {
 		contents, err := r.readFile(path, buf)
-		r.reportLimit(err)
+		r.ReportLimit(err)
 		if err != nil || reads == maxReads || !r.isMidUpdate(path, contents) {
 			return contents, err
 		}

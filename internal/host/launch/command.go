@@ -172,6 +172,10 @@ var (
 // maxSteps limits how many wrappers and scripts unwrapCommand looks through for one service.
 const maxSteps = 32
 
+// A script with at most maxShortScript commands that runs no other script, such as egrep, does not count as a step. That holds for
+// the first maxFreeSteps calls of such scripts.
+const maxShortScript, maxFreeSteps = 8, 256
+
 // maxWrapperWords bounds the words that a wrapper may have before the command that it runs.
 const maxWrapperWords = 200
 
@@ -205,12 +209,18 @@ func (l *launch) unwrapCommand(c command) []command {
 	if err := sh.LimitError(); err != nil {
 		l.addLimitGap(script.File, err)
 	}
+	stepsBefore := l.unwrapSteps
 	var all []command
 	env := sh.Vars() // every command gets the variables as they are at the end of the script, and not at its own line
 	for _, inner := range sh.Commands {
 		mayNotRun := c.conditional || inner.Conditional
 		scripted := command{argv: inner.Argv, env: env, setting: c.setting, conditional: mayNotRun, scripted: true}
 		all = append(all, l.unwrapCommand(scripted)...)
+	}
+	isShort := l.unwrapSteps == stepsBefore && len(all) <= maxShortScript && sh.LimitError() == nil
+	if isShort && l.unwrapSteps <= maxSteps && l.freeSteps < maxFreeSteps {
+		l.unwrapSteps--
+		l.freeSteps++
 	}
 	return append(all, skippedCommands(sh, c.setting)...)
 }

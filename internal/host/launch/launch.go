@@ -24,6 +24,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/shell"
 	"github.com/kubeckpt/ckpt/internal/host/systemd"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -86,6 +87,8 @@ type launch struct {
 	byScript           bool            // the service starts its kubelet through a shell script
 	mayStartAnyKubelet bool            // the service's main command is not understood, so its kubelet binary is unknown
 	unwrapSteps        int             // how many wrappers and scripts unwrapCommand has looked through; see maxSteps
+	freeSteps          int             // how many short scripts have not counted as a step; see maxFreeSteps
+	flaglessHook       string          // the setting, such as ExecStartPre, that is being followed, if it cannot change the flags
 	sourced            []string        // files that scripts have sourced
 	versionErr         error           // why Version is empty
 	// binaryWithoutVersion is the kubelet's binary if it has no version, as in a developer's build.
@@ -152,7 +155,13 @@ const giveFlags = "give the kubelet's flags with --kubelet-flags"
 
 // addLimitGap records that ckpt has not followed all that the service runs, because file is past the limit that err names. The
 // part that was left out may change the kubelet's flags, or delete a state file. It adds nothing to an earlier gap.
+//
+// In a hook that cannot change the flags, it records a possible deletion instead.
 func (l *launch) addLimitGap(file string, err error) {
+	if l.flaglessHook != "" {
+		l.Deleted = collections.AppendUnique(l.Deleted, node.Deletion{Name: node.AnyStateFile, When: node.Maybe, By: l.flaglessHook, File: file})
+		return
+	}
 	if !l.Gaps.Has(gap.Config) {
 		file = l.printablePath(file)
 		l.addNotUnderstoodGap(file, &systemd.Error{File: file, Err: err})

@@ -203,14 +203,18 @@ func (l launch) fromUnit(service *systemd.Service) *launch {
 // A hook can also supply the kubelet's flags, with "systemctl set-environment". If the hook runs that command and start uses a
 // variable that no file sets, the flags cannot be known, and examineHook adds a gap.
 func (l *launch) examineHook(hook, start systemd.Command) {
+	usesUnsetVariables := len(start.Unset) > 0
+	if !usesUnsetVariables {
+		l.flaglessHook = hook.Setting
+	}
 	commands := l.unwrapCommand(l.unitCommand(hook))
 	l.findDeletions(commands)
+	l.flaglessHook = ""
 	// A copy of a node normally lacks the standard tools. Any other missing program may be a script that deletes state files.
 	isCustomProgram := path.IsAbs(hook.Program) && !standardTool().MatchString(hook.Program)
 	if l.partialCopy && isCustomProgram && !l.host.Exists(hook.Program) {
 		l.Omitted = append(l.Omitted, hook.Program)
 	}
-	usesUnsetVariables := len(start.Unset) > 0
 	setsHiddenVariables := func(c command) bool { return c.baseName() == "systemctl" && c.hasArg("set-environment") }
 	if usesUnsetVariables && slices.ContainsFunc(commands, setsHiddenVariables) {
 		l.addNotUnderstoodGap(hook.File, fmt.Errorf("%s in %s sets variables at each start", hook.Setting, hook.File))

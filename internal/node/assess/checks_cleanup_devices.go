@@ -21,7 +21,7 @@ func (ch checker) recreateWithLostDevices(p problem.Problem) []Action {
 	switch {
 	case ch.knowsDeviceUsers(p):
 		steps, uncordon.note = ch.endKnownDeviceUsers(p)
-	case ch.neverGetsGoodAnswer(): // a later check could not name the pods either
+	case ch.cannotBeSimulated(): // a later check could not name the pods either
 		steps = ch.endAllDeviceUsers()
 	default:
 		steps = []Action{ch.askForDeviceUsers()}

@@ -243,7 +243,8 @@ func (e evidence) sparesRunningPods() bool {
 			return false
 		}
 	}
-	hasGap := e.missingEvidence() != nil || e.limitGap() != nil || e.evictionGap() != nil
+	// A limit does not count by itself. If an unread input is needed to judge a running pod, that pod has a gap or a doubt.
+	hasGap := e.missingEvidence() != nil || e.evictionGap() != nil
 	return !hasGap && !e.doubtsRunningPods()
 }
 

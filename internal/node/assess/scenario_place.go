@@ -43,7 +43,12 @@ func (s *Scenario) whereToStep(p place) string {
 	return s.where(p)
 }
 
-// neverGetsGoodAnswer reports whether ckpt cannot simulate this kubelet even on its node, as for a release that it does not know.
+// neverGetsGoodAnswer reports whether the answer for the node stays unknown whatever is repaired.
 func (s *Scenario) neverGetsGoodAnswer() bool {
+	return s.cannotBeSimulated() || s.Node.Gaps.Has(gap.Limit)
+}
+
+// cannotBeSimulated reports whether ckpt cannot simulate this kubelet even on its node, as for a release that it does not know.
+func (s *Scenario) cannotBeSimulated() bool {
 	return s.Node.Gaps.Has(gap.Model) || (s.Node.Gaps.Has(gap.Config) && s.Node.Live && !s.lacksLiveEvidence())
 }

@@ -13,7 +13,7 @@ func (out *solution) addChecks(t *trial) {
 	acceptsLoss := slices.ContainsFunc(t.steps, func(st step) bool { return st.letsLossHappen || st.deletesNeededFile() })
 	// If ckpt fix cannot replace a damaged file after a drain, the answer stays bad until the kubelet has written a new one.
 	staysBad := func(p problem.Problem) bool { return !p.Stops && !t.fixed.fixesWithoutLoss(p) }
-	keepsDamagedFile := unchanged.neverGetsGoodAnswer() && slices.ContainsFunc(decisiveProblems(t.fixed.problems()), staysBad)
+	keepsDamagedFile := unchanged.cannotBeSimulated() && slices.ContainsFunc(decisiveProblems(t.fixed.problems()), staysBad)
 	guard := startGuard{
 		commands:     unchanged.command,
 		isDown:       !unchanged.Node.Kubelet.Running && (!unchanged.Planned || out.stop != nil),

@@ -33,6 +33,9 @@ func (s *Source) Change(setting string, releases []string) error {
 	}
 	known := knownSettings(releases)
 	if hasSecondSetting(name, text, known) {
+		if key, _, _ := strings.Cut(text, "="); strings.HasPrefix(known[name], "map[") && !strings.ContainsAny(key, "{,") {
+			return fmt.Errorf("give each key of %s separately, as in %[1]s.%.64s=VALUE", name, key)
+		}
 		return errors.New("the value contains another setting; give each setting separately")
 	}
 	goType, isKnown := known[name]
@@ -54,16 +57,26 @@ var laterName = lazyregexp.New(`[,;\s]-*([\w./-]+)=`)
 // kindsWithPairs are the kinds of flags whose value has KEY=VALUE of its own.
 var kindsWithPairs = []string{"gates", "headers", "labels", "pair", "pairs", "reserved-memory", "taints", "vmodule"}
 
+// kindsWithAnyKey are those among kindsWithPairs whose keys the user chooses, so that a key may be named like a setting.
+var kindsWithAnyKey = []string{"headers", "labels", "taints", "vmodule"}
+
+// managerSetting matches the name of a setting of the resource managers, which nobody chooses as such a key.
+var managerSetting = lazyregexp.New(`(?i)manager|reserved`)
+
 // hasSecondSetting reports whether text, the value for the field or flag name, runs on into another setting, as in
 // a=x,b=y. If the value has pairs of its own, only a known name starts another setting. JSON is always one value.
 func hasSecondSetting(name, text string, known map[string]string) bool {
 	if json.Valid([]byte(text)) {
 		return false
 	}
-	hasOwnPairs := slices.Contains(kindsWithPairs, flagTable().find(name).kind) || strings.IndexAny(text, "[{") == 0
+	kind := flagTable().find(name).kind
+	hasOwnPairs := slices.Contains(kindsWithPairs, kind) || strings.IndexAny(text, "[{") == 0
 	return slices.ContainsFunc(laterName().FindAllStringSubmatch(text, -1), func(match []string) bool {
 		field, _, _ := strings.Cut(match[1], ".")
 		_, isKnown := known[field]
+		if slices.Contains(kindsWithAnyKey, kind) {
+			return isKnown && managerSetting().MatchString(field)
+		}
 		return isKnown || !hasOwnPairs
 	})
 }
