@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -276,4 +277,17 @@ func TestUnknownUpgradeOfStaticPodsHasAWayOut(t *testing.T) {
 	}
 	says(t, "fix --yes "+node, exitGood)
 	says(t, "verify --kubelet next "+node, exitUndecided, "move its manifest away")
+}
+
+// saysInOrder checks that the answer is bad, and has the texts in this order.
+func saysInOrder(t *testing.T, line string, texts ...string) {
+	t.Helper()
+	var patterns []string
+	for _, text := range texts {
+		patterns = append(patterns, regexp.QuoteMeta(text))
+	}
+	code, out, errs := runCkpt(strings.Fields(line)...)
+	if code != exitBad || !regexp.MustCompile("(?s)"+strings.Join(patterns, ".*")).MatchString(out) {
+		t.Errorf("ckpt %s: exit code %d, want 1 and %q in this order:\n%s%s", line, code, texts, out, errs)
+	}
 }

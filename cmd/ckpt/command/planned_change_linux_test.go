@@ -1,26 +1,12 @@
 package command
 
 import (
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
-
-// saysInOrder checks that the answer is bad, and has the texts in this order.
-func saysInOrder(t *testing.T, line string, texts ...string) {
-	t.Helper()
-	var patterns []string
-	for _, text := range texts {
-		patterns = append(patterns, regexp.QuoteMeta(text))
-	}
-	code, out, errs := runCkpt(strings.Fields(line)...)
-	if code != exitBad || !regexp.MustCompile("(?s)"+strings.Join(patterns, ".*")).MatchString(out) {
-		t.Errorf("ckpt %s: exit code %d, want 1 and %q in this order:\n%s%s", line, code, texts, out, errs)
-	}
-}
 
 func TestKubeletThatIsDownIsBroughtUpForTheDrain(t *testing.T) {
 	for _, c := range effort.Few(2, []struct{ fault, setting, correction string }{
