@@ -291,3 +291,11 @@ func saysInOrder(t *testing.T, line string, texts ...string) {
 		t.Errorf("ckpt %s: exit code %d, want 1 and %q in this order:\n%s%s", line, code, texts, out, errs)
 	}
 }
+
+// saysNot fails if a command prints the text.
+func saysNot(t *testing.T, line, text string) {
+	t.Helper()
+	if _, said := runWithInput("", strings.Fields(line)...); strings.Contains(said, text) {
+		t.Errorf("ckpt %s says %q:\n%s", line, text, said)
+	}
+}

@@ -10,14 +10,6 @@ import (
 
 // This file tests that an answer claims no more than the evidence shows.
 
-// saysNot fails if a command prints the text.
-func saysNot(t *testing.T, line, text string) {
-	t.Helper()
-	if _, said := runWithInput("", strings.Fields(line)...); strings.Contains(said, text) {
-		t.Errorf("ckpt %s says %q:\n%s", line, text, said)
-	}
-}
-
 func TestFileThatThePlanHasEmptiedIsNoEvidence(t *testing.T) {
 	n := newPodNode(t, podNeeds{pinned: true})
 	maps.DeleteFunc(n.Others, func(name, _ string) bool { return strings.HasPrefix(name, "run/") })

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"

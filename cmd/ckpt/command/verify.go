@@ -97,10 +97,7 @@ func (o *verifyOptions) addFlags(cmd *cobra.Command) {
 
 // run runs ckpt verify once. Without paths it checks this node, and otherwise the nodes or single files at paths.
 func (o *verifyOptions) run(cmd *cobra.Command, paths []string) error {
-	format, err := report.ParseFormat(o.output)
-	if err != nil {
-		return err
-	}
+	format := report.Format(o.output)
 	where := host.Options{Root: o.root}
 	if len(paths) == 0 {
 		return o.verifyNodes(cmd, nil /* found */, format)

@@ -155,7 +155,7 @@ func (inf *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 // containers, because the kubelet takes some seconds to move a container off those.
 func (inf *Inferred) runsInSharedPool(ctr running.Container) bool {
 	notExclusive := ctr.CPUs.Intersection(inf.unassigned)
-	if notExclusive.Equals(inf.unassigned) || inf.isKnownSharedSet(ctr.CPUs) {
+	if inf.isKnownSharedSet(ctr.CPUs) {
 		return true
 	}
 	if pool := inf.certainlyShared(); !pool.IsEmpty() {
@@ -164,7 +164,8 @@ func (inf *Inferred) runsInSharedPool(ctr running.Container) bool {
 	// No other container shows the pool, which can lack CPUs that ended init containers keep. A reserved CPU is a sign of the
 	// pool, unless the other CPUs are just as many as the container requests.
 	unreserved := ctr.CPUs.Difference(inf.Reserved)
-	return unreserved.Size() < ctr.CPUs.Size() && unreserved.Size() != ctr.Asked
+	hasReservedCPU := unreserved.Size() < ctr.CPUs.Size()
+	return notExclusive.Equals(inf.unassigned) || (hasReservedCPU && unreserved.Size() != ctr.Asked)
 }
 
 // mayBeUnseenSharedPool reports whether a container's cpuset may be the shared pool, when no other container shows

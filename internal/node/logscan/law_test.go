@@ -23,7 +23,7 @@ var recorded = map[string]string{
 	"containerd":             "",
 	"etcd":                   "",
 	"other-programs":         "",
-	"kubelet-rejection":      "part-of-a-core",
+	"kubelet-rejection":      "part-of-a-core node-affinity",
 	"kubelet-late-driver":    "driver-not-registered",
 	"kubelet-policy-changed": "cpu-policy-changed",
 	"kubelet-truncated":      "file-truncated",

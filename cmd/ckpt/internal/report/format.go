@@ -1,10 +1,5 @@
 package report
 
-import (
-	"fmt"
-	"strings"
-)
-
 // Format is a way to write the verdicts of ckpt verify.
 type Format string
 
@@ -19,15 +14,3 @@ const (
 
 // Formats returns all formats, in the order in which help lists them.
 func Formats() []Format { return []Format{Text, JSON, JSONL, NPD, Prom, TSV} }
-
-// ParseFormat returns the format of that name.
-func ParseFormat(name string) (Format, error) {
-	var names []string
-	for _, f := range Formats() {
-		if string(f) == name {
-			return f, nil
-		}
-		names = append(names, string(f))
-	}
-	return "", fmt.Errorf("unknown output format %q; use one of %s", name, strings.Join(names, ", "))
-}

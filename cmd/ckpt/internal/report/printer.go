@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"io"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/page"
@@ -41,8 +42,7 @@ func NewPrinter(w io.Writer, format Format, o Options) (*Printer, error) {
 		prom := newPromPrinter(w)
 		form = formatPrinter{prom.addFile, prom.close}
 	default:
-		_, err := ParseFormat(string(format))
-		return nil, err
+		return nil, fmt.Errorf("unknown output format %q", format)
 	}
 	return &Printer{&form}, nil
 }

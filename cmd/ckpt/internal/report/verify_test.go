@@ -53,11 +53,6 @@ func TestVerifyNothing(t *testing.T) {
 	if err := verify(nil, "yaml", nil, Options{}); err == nil || !strings.Contains(err.Error(), `"yaml"`) {
 		t.Errorf("got %v for an unknown format", err)
 	}
-	for _, f := range Formats() {
-		if got, err := ParseFormat(string(f)); got != f || err != nil {
-			t.Errorf("ParseFormat(%q) = %q, %v", f, got, err)
-		}
-	}
 }
 
 // The worst comes first, whatever the order of the files.
