@@ -70,12 +70,14 @@ func (s *start) answerOn(name, policy string) (a *kubelet.Answer, damage string)
 // It returns nil if the kubelet refuses the file, which fails the start. It also returns nil if the answer is unknown,
 // which leaves the start undecided. If the kubelet ignores a part of the file, it records a warning.
 func (s *start) restoreFile(stage, name, policy string, ifMissing any) any {
-	if s.stopIfUnreadable(stage, name) { // such a file is absent from the input, but need not be missing for the kubelet
-		return nil
-	}
+	unreadable := s.stopIfUnreadable(stage, name)
 	if !s.input.exists(name) {
+		if unreadable { // a file that ckpt could not read is absent from the input, but need not be missing for the kubelet
+			return nil
+		}
 		return ifMissing
 	}
+	// A file can have both content and a gap, as with a relative --root-dir. That content is checked, but the start stays undecided.
 	answer, damage := s.answerOn(name, policy)
 	switch {
 	case answer == nil:
