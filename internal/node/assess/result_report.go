@@ -154,7 +154,10 @@ func (r *Result) reportUncertainty(severityOfStop kubelet.Severity) {
 		if a.Gap != nil && !a.Stops {
 			why := a.Gap.Err.Error()
 			releasesByReason[why] = append(releasesByReason[why], a.Release)
-			hintByReason[why] = cmp.Or(a.Next, a.WithSpecs)
+			hintByReason[why] = a.Next
+			if a.OnlyDevicesAreUnknown() { // the list of pods is the only step
+				hintByReason[why] = cmp.Or(a.Next, a.WithSpecs)
+			}
 		}
 	}
 	for why, releases := range sorted.All(releasesByReason) {
