@@ -53,6 +53,30 @@ func TestCollectReplacesPublicAddresses(t *testing.T) {
 	}
 }
 
+// The groups of an IPv6 address look like generated words. If only some are masked, the rest still names the network.
+func TestCollectTreatsAnIPv6AddressAsAWhole(t *testing.T) {
+	for address, want := range map[string]string{
+		"2600:1901:0:1234::a":                    "2001:db8::1",
+		"2600:1f18::7":                           "2001:db8::1",
+		"2600:1F18:4a3:6902:9c1e:77ab:12cd:34ef": "2001:db8::1",
+		"fd00:10:96::a":                          "fd00:10:96::a",
+	} {
+		n, dir := newFakeNode(t), t.TempDir()
+		n.LaunchWithFlags("--node-ip="+address+" --manifest-url=http://["+address+"]:80/", "# was "+address+".\npodCIDR: "+address+"/80")
+		n.Config["clusterDNS"] = []string{address}
+		n.Write(dir)
+		content := string(readAll(t, gunzip(t, collected(t, dir))))
+		for _, text := range []string{"--node-ip=" + want, "[" + want + "]:80", want + ".\n", want + "/80"} {
+			if !strings.Contains(content, text) {
+				t.Errorf("%s: the archive lacks %q", address, text)
+			}
+		}
+		if strings.Contains(content, "2600:") {
+			t.Errorf("%s: the archive has a part of the address", address)
+		}
+	}
+}
+
 // addDeviceAt gives the node a device whose ID and mount have an address, as a camera on the network has.
 func addDeviceAt(n *fakenode.Node, address string) {
 	const resource = "example.com/camera"

@@ -122,6 +122,19 @@ func findV6(run []byte) (address netip.Addr, start, end int) {
 	return netip.Addr{}, 0, 0
 }
 
+// groupsOfV6 returns the groups of digits of the IPv6 addresses in text. It skips the ranges that no network uses, because
+// text such as a fingerprint can have the form of an address too.
+func groupsOfV6(text string) Words {
+	groups := Words{}
+	for _, run := range colonRun().FindAllString(text, -1) {
+		address, start, end := findV6([]byte(run))
+		if globalV6.Contains(address) || address.IsPrivate() || address.IsLinkLocalUnicast() {
+			groups.Add(run[start:end])
+		}
+	}
+	return groups
+}
+
 // isPublicAddress reports whether an address can identify a machine on the internet.
 func isPublicAddress(address netip.Addr) bool {
 	isReserved := slices.ContainsFunc(reservedRanges, func(p netip.Prefix) bool { return p.Contains(address) })
