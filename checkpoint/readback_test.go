@@ -90,7 +90,7 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 		"constructor, entry": {mergedOf(entries{Map: map[string]omitting{"a": {[]string{}}}}), "value.Value.Map[*].List or value.Value.Since"},
 		"wrapped pointer":    {&wrapper{resetOf(now)}, "value.inner.Value"},
 		"embedded interface": {struct{ checkpoint.Checkpoint }{resetOf(now)}, "value.Checkpoint.Value"},
-		"sum of the JSON":    {&driverFile[string]{V1: &claimsOf[string]{map[string][]string{"a": {"\xff"}}}}, "value.V1.Claims[*][*]"},
+		"sum of the JSON":    {&driverFile[any]{V1: &claimsOf[any]{map[string][]any{"a": {int64(1<<53 + 1)}}}}, "value.V1.Claims[*][*]"},
 		"sum set earlier":    {&sealedEarlier{"\xff", checksum.New("\xff")}, "value.Name"},
 		"clock in Marshal":   {&stamped{}, "value.reset.Value"},
 		"locks itself":       {&selfLocking{inner: *resetOf(now)}, "value.inner.Value"},
