@@ -37,14 +37,14 @@
 //   - A field that JSON leaves out does not come back. A cpuset.CPUSet has only such a field, so store its String.
 //   - Some repeated addresses are printed as "<shown>", so a value must not have shared pointers.
 //
-// The manager of package checkpoint refuses to write a checkpoint that such a value would make corrupt. It never sees the
-// program's reader, so it writes the checkpoint if it cannot tell. That happens mainly in these cases:
+// The manager of package checkpoint refuses a write if it can tell that such a value makes the checkpoint corrupt. It never sees
+// the program's reader, so it cannot always tell. It then writes the checkpoint, mainly in these cases:
 //
 //   - The reader's constructor could supply what is missing, such as an empty map or an unexported field. That includes
 //     the elements of a slice, but not the entries of a map. A decoder that starts from a zero value rules this case out.
 //   - Decoding or verifying fails with an error that is not [ErrCorruptCheckpoint], or the bytes may be meant for another type.
 //   - The checkpoint holds something that the manager cannot imitate, such as a function, a channel or an atomic value.
-//   - The cause is not one of those above.
+//   - The checksum changes for a reason that the list of values does not name.
 //   - The checkpoint's methods block, for example on a global lock that the caller holds. Each write then waits a second or more.
 //     After three such writes in a row, the manager stops checking that type.
 //
