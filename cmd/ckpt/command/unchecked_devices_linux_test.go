@@ -98,6 +98,26 @@ func TestCheckOfDevicesWaitsForAPodThatIsDeletedByForce(t *testing.T) {
 	}
 }
 
+// With --strict, a lasting warning makes the answer bad. That must not cut the wait short.
+func TestStrictCheckOfDevicesWaitsDespiteAWarning(t *testing.T) {
+	const unchecked, deletedUID = "could not be checked", "0e5d1a52-7c3b-4f0e-9a61-2b8c4d7e9f10"
+	for delay, wantUnchecked := range map[time.Duration]bool{2 * time.Second: false, time.Hour: true} {
+		n := newPodNode(t, podNeeds{extended: oneGPU})
+		n.kubeletRuns = true
+		// prod/db is in a crash loop.
+		n.Others["var/lib/kubelet/pods/"+dbUID+"/containers/app/5e6f7a8b"] = ""
+		n.Others["var/log/pods/prod_db_"+dbUID+"/app/3.log"] = ""
+		n.addCgroups(deletedUID, podNeeds{})
+		flags := append(n.write(true), "--strict")
+		setRunning(t, flags[1], dbUID, false)
+		end := func() { setRunning(t, flags[1], deletedUID, false) }
+		code, said, _ := verifyDuring(t, delay, end, flags)
+		if code != exitBad || !strings.Contains(said, routineWarning) || strings.Contains(said, unchecked) != wantUnchecked {
+			t.Errorf("the pod ends after %v; exit code %d:\n%s", delay, code, said)
+		}
+	}
+}
+
 func TestMissingDeviceFileOfAnOldKubeletAsksForThePods(t *testing.T) {
 	n := newNodeWithoutRequests(t, podNeeds{extended: oneGPU})
 	n.kubeletRuns = false

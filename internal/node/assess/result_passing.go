@@ -18,8 +18,11 @@ func (r *Result) PassingObjections() (pods []string) {
 	if r.Outcome == Good || !n.Kubelet.Running || n.Collected {
 		return nil
 	}
-	if r.FoundNothingWrong() {
-		return a.scenario.uncheckedPodsThatMayEnd()
+	if a.OnlyDevicesAreUnknown() {
+		pods = a.scenario.uncheckedPodsThatMayEnd()
+	}
+	if r.FoundNothingWrong() { // with --strict, a warning can give other reasons to wait
+		return pods
 	}
 	if a.Gap != nil && n.PodsInFlux {
 		// The caller waits for each UID separately. Without UIDs, a series of starting pods would use up a single wait.
