@@ -45,11 +45,12 @@ func (c *nodeCopy) write() error {
 		put(filepath.Join(home, name), text)
 	}
 	cgroup("/", "", "")
+	cgroup("/kubepods", "", "") // even without pods, or ckpt could not tell that a rejected pod is gone
 	state, _ := (&node{dir: c.root, root: home}).managerState("cpu_manager_state")
 	pool, _ := state["defaultCpuSet"].(string)
 	for i, ctr := range c.Containers {
 		id, parent := fmt.Sprintf("%064x", i), "/kubepods"
-		if cgroup(parent, "", ""); !ctr.Guaranteed {
+		if !ctr.Guaranteed {
 			parent += "/burstable"
 			cgroup(parent, "", "")
 		}
