@@ -89,6 +89,12 @@ func (n *podNode) forgetDB(file string) {
 	n.Encode(file, n.statesWith(map[string]podNeeds{webUID: {}})[file])
 }
 
+// addRestartsOfDB adds the files that show how often the container of prod/db has been restarted.
+func (n *podNode) addRestartsOfDB(restarts int) {
+	n.Others["var/lib/kubelet/pods/"+dbUID+"/containers/app/5e6f7a8b"] = ""
+	n.Others[fmt.Sprint("var/log/pods/prod_db_", dbUID, "/app/", restarts, ".log")] = ""
+}
+
 var pinnedMemory = []kubelet.Block{{NUMAAffinity: []int{0}, Type: "memory", Size: 1 << 30}}
 
 // statesWith returns the content of all state files of a kubelet that has admitted these pods.

@@ -42,8 +42,7 @@ func TestCheckWaitsForContainersThatStartOrEnd(t *testing.T) {
 			n := newPodNode(t, podNeeds{extended: oneGPU})
 			n.kubeletRuns = !c.kubeletStopped
 			if c.restarts > 0 {
-				n.Others["var/lib/kubelet/pods/"+dbUID+"/containers/app/5e6f7a8b"] = ""
-				n.Others[fmt.Sprint("var/log/pods/prod_db_", dbUID, "/app/", c.restarts, ".log")] = ""
+				n.addRestartsOfDB(c.restarts)
 			}
 			flags := append(n.write(c.list), fmt.Sprint("--strict=", !c.lenient))
 			setRunning(t, flags[1], dbUID, false)
@@ -272,8 +271,7 @@ func TestCheckWaitsForAMissingCgroup(t *testing.T) {
 		n := newPodNode(t, podNeeds{extended: oneGPU})
 		n.kubeletRuns = true
 		// prod/db is in a crash loop, which gives a lasting warning.
-		n.Others["var/lib/kubelet/pods/"+dbUID+"/containers/app/5e6f7a8b"] = ""
-		n.Others["var/log/pods/prod_db_"+dbUID+"/app/3.log"] = ""
+		n.addRestartsOfDB(3)
 		// The state files no longer list this pod, because it was deleted by force while it started.
 		const deletedUID = "0e5d1a52-7c3b-4f0e-9a61-2b8c4d7e9f10"
 		n.addCgroups(deletedUID, podNeeds{pinned: true})

@@ -90,8 +90,7 @@ func TestCheckWaitsForAContainerThatMayCrashAgain(t *testing.T) {
 				for file, content := range n.statesWith(n.pods()) {
 					n.Encode(file, content)
 				}
-				n.Others["var/lib/kubelet/pods/"+dbUID+"/containers/app/5e6f7a8b"] = ""
-				n.Others["var/log/pods/prod_db_"+dbUID+"/app/3.log"] = ""
+				n.addRestartsOfDB(3)
 				flags := n.write(withPods)
 				id, _ := runtimeIDs(dbUID)
 				record := flags[1] + "/run/containers/storage/overlay-containers/" + id + "/userdata/config.json"

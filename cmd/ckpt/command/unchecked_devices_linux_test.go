@@ -105,8 +105,7 @@ func TestStrictCheckOfDevicesWaitsDespiteAWarning(t *testing.T) {
 		n := newPodNode(t, podNeeds{extended: oneGPU})
 		n.kubeletRuns = true
 		// prod/db is in a crash loop.
-		n.Others["var/lib/kubelet/pods/"+dbUID+"/containers/app/5e6f7a8b"] = ""
-		n.Others["var/log/pods/prod_db_"+dbUID+"/app/3.log"] = ""
+		n.addRestartsOfDB(3)
 		n.addCgroups(deletedUID, podNeeds{})
 		flags := append(n.write(true), "--strict")
 		setRunning(t, flags[1], dbUID, false)
