@@ -197,6 +197,7 @@ func (c *inPlace) UnmarshalCheckpoint(data []byte) error {
 	return c.reset.UnmarshalCheckpoint(data)
 }
 
+// oneWay is a checkpoint that its program writes but never reads. Its decoder may fail or panic.
 type oneWay struct{ Part any }
 
 func (c *oneWay) MarshalCheckpoint() ([]byte, error) { return []byte("{}"), nil }

@@ -44,7 +44,7 @@
 //     the elements of a slice, but not the entries of a map. A decoder that starts from a zero value rules this case out.
 //   - Decoding or verifying fails with an error that is not [ErrCorruptCheckpoint], or the bytes may be meant for another type.
 //   - The checkpoint holds something that the manager cannot imitate, such as a function, a channel or an atomic value.
-//   - The checksum changes for a reason that the list of values does not name.
+//   - The checksum does not match, but the checkpoint has none of the values that are listed above.
 //   - The checkpoint's methods block, for example on a global lock that the caller holds. Each write then waits a second or more.
 //     After three such writes in a row, the manager stops checking that type.
 //

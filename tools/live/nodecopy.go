@@ -45,7 +45,8 @@ func (c *nodeCopy) write() error {
 		put(filepath.Join(home, name), text)
 	}
 	cgroup("/", "", "")
-	cgroup("/kubepods", "", "") // even without pods, or ckpt could not tell that a rejected pod is gone
+	// A node has this cgroup even if it has no pods. ckpt needs it to tell that a rejected pod is gone.
+	cgroup("/kubepods", "", "")
 	state, _ := (&node{dir: c.root, root: home}).managerState("cpu_manager_state")
 	pool, _ := state["defaultCpuSet"].(string)
 	for i, ctr := range c.Containers {

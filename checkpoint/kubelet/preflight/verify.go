@@ -34,8 +34,8 @@ type Options struct {
 	// Each replaces the effective value, even one that a flag or a drop-in sets on the node.
 	Settings []string
 	// Pods is a list of pods in JSON or YAML, as for ckpt verify --pods: a marshalled PodList, or the output of kubectl get pods.
-	// It may have the pods of other nodes too. Up to kubelet 1.32, the outcome is unknown without it if the node has a device plugin
-	// and running pods.
+	// It may have the pods of other nodes too. Up to kubelet 1.32, a node with a device plugin and running pods needs this list.
+	// Otherwise its outcome is unknown.
 	Pods []byte
 }
 

@@ -21,7 +21,7 @@ func (r *Result) PassingObjections() (pods []string) {
 	if a.OnlyDevicesAreUnknown() {
 		pods = a.scenario.uncheckedPodsThatMayEnd()
 	}
-	if r.FoundNothingWrong() { // with --strict, a warning can give other reasons to wait
+	if r.FoundNothingWrong() { // then only the unchecked devices keep the answer from being good
 		return pods
 	}
 	if a.Gap != nil && n.PodsInFlux {
