@@ -14,7 +14,7 @@ func TestRecordedWrongAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]struct{ alone, withPods class }{
-		"270141-114-1": {falseAllClear, falseAllClear}, // a pod is rejected after exit code 0 for a named file
+		"270151-075-1": {harmfulFix, harmfulFix}, // a preempted pod ends after exit code 0
 	} {
 		dir := filepath.Join("../testdata/wrong-answers", name)
 		r, err := readRecording(dir)

@@ -71,7 +71,7 @@ After a repair, fix normally has the exit code that verify would have. But fix
 may also exit 0 after a loss that you have accepted, or if the only doubt is
 about pods that are not running yet. With --undo, 0 means that the files were
 restored, or that there was nothing to undo. If you name files, the code is only
-about those files.`,
+about those files. But it is 1 if fix says not to start the kubelet yet.`,
 		Example: `  sudo ckpt fix --dry-run
   sudo ckpt fix
   sudo ckpt fix --kubelet 1.36     # before you install kubelet 1.36

@@ -84,7 +84,7 @@ func TestOnlyOneManagerAsksAboutOtherFiles(t *testing.T) {
 	says(t, "fix --yes --root host --only cpu", exitBad, "impact", "devices", "add --allow-loss")
 	wantVerbs(t, "")
 	fakeUnit(t, "inactive dead")
-	says(t, "fix --yes --root host --only cpu", exitGood, "impact", "devices", "sudo ckpt verify --root host\n", "unless the answer is bad")
+	says(t, "fix --yes --root host --only cpu", exitBad, "impact", "devices", "sudo ckpt verify --root host\n", "unless the answer is bad")
 }
 
 func TestAcceptingAHeldStartUndoesNothingMore(t *testing.T) {

@@ -199,7 +199,7 @@ func TestNamedFixPointsToTheFaultInAnotherFile(t *testing.T) {
 		const rejection = "init-1c-78946c5668-dwxlv will be rejected"
 		fix, verify := "fix --yes --root "+root+" ", "verify --root "+root
 		says(t, fix+"--reseal "+namedCPUFile, exitBad, rejection, "If another fault causes it")
-		says(t, fix+namedCPUFile, exitGood, rejection, verify)
+		says(t, fix+namedCPUFile, exitBad, rejection, verify)
 		says(t, fix, exitGood)
 		says(t, verify, exitGood)
 	})
@@ -210,6 +210,6 @@ func TestNamedFixOfStoppedKubeletNamesTheHarmOfItsStart(t *testing.T) {
 		fakenode.EditCPUNumber(n)
 		n.Files[fakenode.DeviceFile] = []byte{}
 	})
-	says(t, "fix --yes --root host "+namedCPUFile, exitGood, "impact", "devices", "ckpt verify --root host")
+	says(t, "fix --yes --root host "+namedCPUFile, exitBad, "impact", "devices", "ckpt verify --root host", "Do not start the kubelet yet")
 	wantVerbs(t, "")
 }

@@ -88,8 +88,8 @@ func TestNarrowFixNamesTheRiskFromAnotherFile(t *testing.T) {
 					}
 					code, out, errs := runCkpt(strings.Fields(fix)...)
 					endsWithWarning := regexp.MustCompile(`\nDo not start the kubelet yet.*\n$`).MatchString(out)
-					if code != exitGood || strings.Count(out+errs, rejection) != 1 || !endsWithWarning {
-						t.Errorf("the %s run exits with %d, want 0, the rejection once, and a last warning:\n%s%s", run, code, out, errs)
+					if code != exitBad || strings.Count(out+errs, rejection) != 1 || !endsWithWarning {
+						t.Errorf("the %s run exits with %d, want 1, the rejection once, and a last warning:\n%s%s", run, code, out, errs)
 					}
 				}
 			})

@@ -76,11 +76,10 @@ func (j *Job) ConcludeWithoutPlan(ctx context.Context, r Request, files []string
 func (j *Job) hasRepairedOnlyPart() bool {
 	p := &j.Plan
 	isNarrow := p.Scope == NamedFiles || p.namesSeveralFiles || p.describesOneManager()
-	return isNarrow && j.filesAreInPlace() && j.Outcome(nil) != assess.Bad
+	return isNarrow && j.filesAreInPlace() && j.outcomeInScope(nil) != assess.Bad
 }
 
-// LeavesHarmfulStart reports whether a job for some files has succeeded, but the operator must not start the kubelet yet. The exit
-// code does not show that, because it is only about those files.
+// LeavesHarmfulStart reports whether a job for some files has succeeded, but the operator must not start the kubelet yet.
 func (j *Job) LeavesHarmfulStart() bool {
 	p := &j.Plan
 	isKubeletDown := !j.Steps.Start && (j.Steps.Stop || !p.kubeletRuns)

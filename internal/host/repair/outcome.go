@@ -9,10 +9,18 @@ import (
 
 // Outcome returns the job's result, from which the exit code is derived; err is the error that ended the job, if any. Bad
 // means that something is known to be wrong or still to be done, and Unknown that ckpt could not find out.
+func (j *Job) Outcome(err error) assess.Outcome {
+	if err == nil && j.LeavesHarmfulStart() {
+		return assess.Bad // a script would otherwise go on to start the kubelet
+	}
+	return j.outcomeInScope(err)
+}
+
+// outcomeInScope is like Outcome, but is only about the files that the user has asked about.
 //
 // If the job itself has left no problem, the result is normally the assessment of the node with the new files. A plan for
 // single files has the outcome of those files, and an undo counts as Good.
-func (j *Job) Outcome(err error) assess.Outcome {
+func (j *Job) outcomeInScope(err error) assess.Outcome {
 	dryRunFoundWork := j.DryRun && j.Needed()
 	// A dry run applies nothing, so its error comes from Prepare. It shows that a real fix would not go ahead.
 	dryRunFoundObstacle := j.DryRun && err != nil
