@@ -208,6 +208,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	}
 	r.dropInvalidPodNames()
 	r.readStoppedDevicePods(ctx)
+	r.readDeviceFileAge()
 	r.readOutage(ctx)
 	addLimitGap()
 	crossChecker{r.snap, r.files, r.opts}.crossCheck(ctx)

@@ -59,6 +59,8 @@ type Snapshot struct {
 	// answer. ckpt collect records neither.
 	PluginSocket  string
 	SilentSockets []string
+	// DeviceFileMayBeOlder is set if the device file lacks pods that the running kubelet may still have in its memory.
+	DeviceFileMayBeOlder bool
 	// Live is set if the node has /proc/self, which a running system has and most copies lack. SOS is set for an sos report.
 	// Both can be set.
 	Live, SOS bool
@@ -135,6 +137,13 @@ func (k Kubelet) Minor() string {
 		return m.String()
 	}
 	return k.Release
+}
+
+// DeviceFileTimes show whether the kubelet wrote its device file because a plugin had registered.
+type DeviceFileTimes struct {
+	Written time.Time
+	// Registered is when a plugin last registered shortly before Written, or zero if none did.
+	Registered time.Time
 }
 
 // Pod is the name of a pod.

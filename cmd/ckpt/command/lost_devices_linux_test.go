@@ -18,6 +18,7 @@ import (
 func TestNoCommandGivesALostDeviceToAReplacement(t *testing.T) {
 	const trial = "../../../testdata/trials/3014-004-1/"
 	dir := withEditedDevices(t, trial, func(state *kubelet.DeviceState) { state.PodDeviceEntries = nil })
+	recordPluginRestart(t, dir)
 	const (
 		cordon, uncordon = "kubectl cordon node-5", "kubectl uncordon node-5"
 		first, second    = "node-5/sidecar-0-bz7vk", "node-5/sidecar-2-zqrvg"

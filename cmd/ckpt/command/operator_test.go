@@ -230,6 +230,9 @@ func (o *operator) take(a assess.Action, said advice) {
 		}
 	case assess.RestartPlugin: // in the worst case, the kubelet has forgotten all entries
 		o.Encode(fakenode.DeviceFile, &kubelet.DeviceState{RegisteredDevices: map[string][]string{"example.com/gpu": {"gpu-0"}}})
+		if o.collected != nil {
+			o.collected.Facts.DeviceFile = justRewritten(o.collected.Manifest)
+		}
 	case assess.SetConfig, assess.RemoveConfig, assess.CorrectConfig:
 		o.edit(a)
 		if l := o.launcher; l != nil && l.isTalos {

@@ -9,7 +9,9 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet/preflight"
+	"github.com/kubeckpt/ckpt/internal/host/manifest"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -38,6 +40,26 @@ func rewriteFile(t *testing.T, path string, change func(string) string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// justRewritten returns the times of a device file that a plugin's restart made the kubelet write just before the node was collected.
+func justRewritten(m manifest.Manifest) node.DeviceFileTimes {
+	return node.DeviceFileTimes{Written: m.Facts.Pods.At, Registered: m.Facts.Pods.At}
+}
+
+// recordPluginRestart changes an unpacked node, so that its kubelet has just written the device file.
+func recordPluginRestart(t *testing.T, dir string) {
+	file := dir + "/ckpt-collect.json"
+	m, err := manifest.Decode([]byte(contentOf(t, file)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.Facts.DeviceFile = justRewritten(m)
+	text, err := manifest.Encode(m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	setContent(t, file, string(text))
 }
 
 // withEditedDevices unpacks the node of a recorded trial, and gives it a valid device file with other content.

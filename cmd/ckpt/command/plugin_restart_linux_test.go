@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
@@ -71,6 +72,65 @@ func TestRunningKubeletWritesItsDeviceFileAgain(t *testing.T) {
 					says(t, command+" --root "+root+" "+file, exitBad, restartPlugin, "do not restart the kubelet before that")
 				}
 			}
+		})
+	}
+}
+
+// advisesRestartUnderCordon reports whether the steps for a node restart a plugin. They must do that under a cordon, and end no pod.
+func advisesRestartUnderCordon(t *testing.T, args ...string) bool {
+	t.Helper()
+	steps := advisedActions(t, args...)
+	if !slices.ContainsFunc(steps, func(a assess.Action) bool { return a.Kind == assess.RestartPlugin }) {
+		return false
+	}
+	if len(steps) != 4 || !strings.HasPrefix(steps[0].Run, "kubectl cordon") || !isCheck(steps[2]) || steps[3].Kind != assess.Uncordon {
+		t.Errorf("verify %q advises %+v, want a cordon, the restart of a plugin, a check and an uncordon", args, steps)
+	}
+	return true
+}
+
+func TestOlderDeviceFileUnderRunningKubelet(t *testing.T) {
+	// The times count from the start of the pod that the file lacks.
+	for title, c := range map[string]struct {
+		registered, written time.Duration
+		wantRestart         bool
+	}{
+		"the file was put back":                     {-time.Minute, time.Minute, true},
+		"the file was put back with its old time":   {time.Minute, -time.Minute, true},
+		"the file was put back after a restart":     {time.Minute, 30 * time.Minute, true},
+		"the kubelet has just written the file":     {time.Minute, time.Minute, false},
+		"the plugin sends its devices periodically": {time.Minute, 3 * time.Minute, false},
+	} {
+		t.Run(title, func(t *testing.T) {
+			n := runningGPUNode(t)
+			n.forgetDB(fakenode.DeviceFile)
+			root := n.write(false)[1]
+			setModTime(t, root+"/"+gpuSocket, fakenode.LongAgo.Add(c.registered))
+			setModTime(t, root+deviceFileOfNode, fakenode.LongAgo.Add(c.written))
+			for _, args := range [][]string{{"--root", root}, {collected(t, root)}} {
+				if got := advisesRestartUnderCordon(t, args...); got != c.wantRestart {
+					t.Errorf("verify %q advises the restart of a plugin: %t, want %t", args, got, c.wantRestart)
+				}
+			}
+		})
+	}
+}
+
+func TestOlderDeviceFileComesBeforeOtherRepairs(t *testing.T) {
+	for title, putBack := range map[string]func(*podNode){
+		"it lacks a pod": func(n *podNode) { n.forgetDB(fakenode.DeviceFile) },
+		"it is blank":    waysToLoseDeviceFile["blank"],
+	} {
+		t.Run(title, func(t *testing.T) {
+			n := runningGPUNode(t)
+			putBack(n)
+			n.Files[fakenode.CPUFile] = []byte{}
+			root := n.write(false)[1]
+			setModTime(t, root+deviceFileOfNode, time.Now().Add(-time.Minute))
+			if !advisesRestartUnderCordon(t, "--root", root) {
+				t.Error("no step restarts a plugin")
+			}
+			says(t, "fix --yes --root "+root, exitBad, restartPlugin, "Nothing was changed")
 		})
 	}
 }

@@ -45,6 +45,7 @@ func storeFacts(v Facts) storedFacts {
 		ChangedBinary: v.Since.Binary,
 		ListedPods:    collections.MapSlice(v.ListedPods, storeSpec),
 		DeviceNodes:   v.DeviceNodes,
+		DeviceFile:    storedDeviceFileTimes(v.DeviceFile),
 
 		StartedAsConfigured: v.StartedAsConfigured,
 		RegularContainers:   v.RegularContainers,
@@ -75,6 +76,7 @@ func loadFacts(s storedFacts) Facts {
 		Since:         startup.Changes{Config: s.ChangedConfig, Binary: s.ChangedBinary},
 		ListedPods:    collections.MapSlice(s.ListedPods, loadSpec),
 		DeviceNodes:   s.DeviceNodes,
+		DeviceFile:    node.DeviceFileTimes(s.DeviceFile),
 
 		StartedAsConfigured: s.StartedAsConfigured,
 		RegularContainers:   s.RegularContainers,

@@ -67,6 +67,7 @@ type Facts struct {
 	PluginSockets startup.PluginSockets
 	Cgroups       node.ReservedCgroups
 	DeviceNodes   holdings.DeviceNodes
+	DeviceFile    node.DeviceFileTimes // only if that file lacks a pod, and the kubelet runs
 	ClaimEvidence dradriver.Evidence
 	Since         startup.Changes // what was modified after the kubelet's last start
 	StaticPods    inventory.StaticPods

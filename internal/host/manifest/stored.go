@@ -52,12 +52,18 @@ type storedFacts struct {
 	StartedAsConfigured bool          `json:"startedAsConfigured,omitzero"`
 	Cgroups             storedCgroups `json:"reservedCgroups,omitzero"`
 
-	RegularContainers map[string][]string `json:"regularContainers,omitzero"`
-	AwaitsTalos       map[string]bool     `json:"awaitsTalos,omitzero"`
+	RegularContainers map[string][]string   `json:"regularContainers,omitzero"`
+	AwaitsTalos       map[string]bool       `json:"awaitsTalos,omitzero"`
+	DeviceFile        storedDeviceFileTimes `json:"deviceFile,omitzero"`
 
 	PastLimit        string                  `json:"pastLimit,omitzero"`
 	BrokenLink       storedLink              `json:"brokenLink,omitzero"`
 	InvalidManifests []storedInvalidManifest `json:"invalidManifests,omitzero"`
+}
+
+type storedDeviceFileTimes struct {
+	Written    time.Time `json:"written"`
+	Registered time.Time `json:"registered,omitzero"`
 }
 
 type storedLink struct {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -21,17 +22,35 @@ func (cmd commands) checkAfterPluginsRegister() Action {
 // rewriteDeviceFile returns the steps that make a running kubelet write its device file, and that check the node again. The
 // kubelet has all entries in memory, and writes them whenever a plugin sends its list of devices.
 func (cmd commands) rewriteDeviceFile() []Action {
-	restart := Action{Kind: RestartPlugin, File: startup.DeviceCheckpoint,
-		Text: "restart one device plugin" + cmd.exampleOfPlugin() + ", and do not restart the kubelet before that. " +
-			"If a DaemonSet runs the plugin, delete the plugin's pod on this node",
-		note: "the running kubelet writes " + startup.DeviceCheckpoint + " from its memory when a plugin registers"}
+	restart := cmd.restartPlugin()
 	in := cmd.startInput()
 	_, withUnknownRequests := in.PodsRequestingDevices()
 	verify := cmd.verifyAt(atFiles)
 	verify.freshPodList = len(withUnknownRequests) > 0 || hasPodList(cmd.Node) // a given list lacks the plugin's new pod
 	check := verify.stepToAsk("once the plugin has registered, check again and follow the new advice: ")
+	if cmd.Node.DeviceFileMayBeOlder { // if the kubelet has lost the entries too, it takes those devices to be free
+		check.note = "recreate only the pods that the file still lacks after the plugin's restart"
+		return underCordon(cmd.Node, restart, check)
+	}
 	check.note = "if the file does not come back, drain the node and check again. Uncordon the node once the answer is good"
 	return []Action{restart, check}
+}
+
+// underCordon returns the steps between a cordon and an uncordon, so that no new pod gets a device that is still in use.
+func underCordon(n *node.Snapshot, steps ...Action) []Action {
+	nodeName := nodeArgument(n)
+	cordon := commandAction(Manual, "kubectl cordon "+nodeName, nil)
+	cordon.when, cordon.isCordon = draining, true // it has to come before the kubelet starts
+	cordon.note = "the cordon keeps new pods from getting a device that is still in use. " +
+		"It does not hold back pods that tolerate a cordon, as those of DaemonSets do; keep such pods off the node if they request devices"
+	return slices.Concat([]Action{cordon}, steps, []Action{uncordonAction(nodeName)})
+}
+
+func (cmd commands) restartPlugin() Action {
+	return Action{Kind: RestartPlugin, File: startup.DeviceCheckpoint,
+		Text: "restart one device plugin" + cmd.exampleOfPlugin() + ", and do not restart the kubelet before that. " +
+			"If a DaemonSet runs the plugin, delete the plugin's pod on this node",
+		note: "the running kubelet writes " + startup.DeviceCheckpoint + " from its memory when a plugin registers"}
 }
 
 // exampleOfPlugin returns a phrase that names a device plugin by its resource or its socket, or "" if neither is known. An

@@ -104,8 +104,8 @@ func (e evidence) returningPodsGap() *gap.Gap {
 	return &gap.Gap{Part: gap.Pods, Err: why, Next: e.command.checkAfterPluginsRegister().Text}
 }
 
-// canRewriteDeviceFile reports whether the device file is lost, and the restart of a device plugin would bring it back. A missing
-// file counts only if pods may have devices.
+// canRewriteDeviceFile reports whether the device file is lost or outdated, and the restart of a device plugin can bring it
+// back. A missing file counts only if pods may have devices.
 func (ch checker) canRewriteDeviceFile() bool {
 	const file = startup.DeviceCheckpoint
 	in := ch.startInput()
@@ -118,6 +118,8 @@ func (ch checker) canRewriteDeviceFile() bool {
 	case in.IsMissing(file):
 		requesting, unknown := in.PodsRequestingDevices()
 		return len(requesting)+len(unknown) > 0
+	case ch.Node.DeviceFileMayBeOlder:
+		return in.CompareDevices().Unlisted != nil // a simulated step may have ended the pods
 	}
 	// A kubelet whose format ckpt does not know would write the same file again.
 	return in.IsBroken(file) && badFileCheck{baseCheck{ch}}.unverifiableField(file) == ""

@@ -11,22 +11,16 @@ import (
 // recreateWithLostDevices returns the procedure for pods whose devices the kubelet takes to be free. Any new pod could get
 // such a device, even a replacement for one of these pods. So the node stays cordoned until all of them have ended.
 func (ch checker) recreateWithLostDevices(p problem.Problem) []Action {
-	nodeName := nodeArgument(ch.Node)
-	cordon := commandAction(Manual, "kubectl cordon "+nodeName, nil)
-	cordon.when, cordon.isCordon = draining, true // it has to come before the kubelet starts
-	cordon.note = "the cordon keeps new pods from getting a device that is still in use. " +
-		"It does not hold back pods that tolerate a cordon, as those of DaemonSets do; keep such pods off the node if they request devices"
-	uncordon := uncordonAction(nodeName)
-	var steps []Action
 	switch {
 	case ch.knowsDeviceUsers(p):
-		steps, uncordon.note = ch.endKnownDeviceUsers(p)
+		steps, note := ch.endKnownDeviceUsers(p)
+		steps = underCordon(ch.Node, steps...)
+		steps[len(steps)-1].note = note
+		return steps
 	case ch.cannotBeSimulated(): // a later check could not name the pods either
-		steps = ch.endAllDeviceUsers()
-	default:
-		steps = []Action{ch.askForDeviceUsers()}
+		return underCordon(ch.Node, ch.endAllDeviceUsers()...)
 	}
-	return slices.Concat([]Action{cordon}, steps, []Action{uncordon})
+	return underCordon(ch.Node, ch.askForDeviceUsers())
 }
 
 // endKnownDeviceUsers returns the steps that end the pods of p, and a note on them. If the device file lacks those pods, the entry

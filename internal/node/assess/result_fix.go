@@ -296,7 +296,7 @@ func (r *Result) WithPodNames(text string) string { return withPodNames(r.Snapsh
 func (f *Fix) Readmission() (losses, prevention []string) {
 	ch := f.After.mainChecker()
 	if ch.canRewriteDeviceFile() {
-		prevention = append(prevention, ch.command.rewriteDeviceFile()[0].Text)
+		prevention = append(prevention, ch.command.restartPlugin().Text)
 	}
 	for _, p := range ch.readmissionLosses() {
 		losses = append(losses, rejectionMessages(ch.Node, p)...)
