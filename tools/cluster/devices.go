@@ -47,6 +47,16 @@ func (op *operator) askAfterPluginRestart(q question) error {
 		return nil
 	}
 	r.RestartedPlugin = true
+	for _, step := range r.Steps {
+		switch {
+		case step.isCordon():
+			if err := op.runKubectl(step); err != nil {
+				return op.noteFailure(step, err)
+			}
+		case step.Kind == "uncordon": // it comes after the steps of the new advice
+			op.lastSteps = append(op.lastSteps, step)
+		}
+	}
 	path := op.path(op.node, deviceFile)
 	damaged, _ := os.ReadFile(path) // it may be missing
 	if err := within(settleLimit, "the device plugin", op.plugin.register); err != nil {

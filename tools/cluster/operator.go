@@ -34,6 +34,8 @@ type operator struct {
 	last objection
 	// resume brings back each pod that a step has stopped, by its name.
 	resume map[string]func() error
+	// lastSteps are those of the first advice that remain while the operator follows new advice.
+	lastSteps []action
 }
 
 // work does all that comes before the start of the kubelet that is judged.
@@ -252,7 +254,7 @@ func (op *operator) runKubectl(step action) error {
 // finish takes the steps that bring pods back. It comes after the outcome has been observed, since the new pods would
 // hide what the old ones lost.
 func (op *operator) finish() error {
-	for _, step := range op.record.Steps {
+	for _, step := range slices.Concat(op.record.Steps, op.lastSteps) {
 		var err error
 		switch {
 		case step.Kind == "restart-pods":

@@ -200,6 +200,10 @@ func (n *nodePlan) randomKind(d dice, release string, releases []string) trialKi
 }
 
 func (n *nodePlan) randomQuestion(d dice, release string, releases []string) question {
+	if n.devices && d.oneIn(10) { // ckpt should advise a restart of the plugin, which the other trials rarely lead to
+		return question{Release: release, Kind: damageTrial, Running: true, Follow: true, Plugin: pluginLate,
+			Files: []string{deviceFile}, Damage: pick(d, outdated, outdated, deleted, emptied, truncated)}
+	}
 	q := question{Release: release, Kind: n.randomKind(d, release, releases), Follow: d.oneIn(3)}
 	switch q.Kind {
 	case reconfigureTrial, editTrial:
