@@ -57,6 +57,9 @@ func (c *nodeCopy) write() error {
 		}
 		parent += "/pod" + ctr.Pod
 		cgroup(parent, "", "")
+		if ctr.PodShares > 0 { // only the weight shows pod-level requests
+			put(filepath.Join(cgroups, parent, "cpu.weight"), fmt.Sprintln(cpuWeight(ctr.PodShares)))
+		}
 		labels := fmt.Sprintf(`{"io.kubernetes.pod.uid": %q, "io.kubernetes.container.name": %q}`, ctr.Pod, ctr.Name)
 		record := fmt.Sprintf(crioRecord, labels, time.Unix(int64(i+1), 0).Format(time.RFC3339), parent+"/crio-"+id, ctr.Shares, ctr.CPUs, ctr.Mems, ctr.Memory, ctr.Huge2M)
 		file := "/containers/storage/overlay-containers/" + id + "/userdata/config.json"
@@ -72,6 +75,12 @@ func (c *nodeCopy) write() error {
 		cgroup(parent+"/crio-"+id, ctr.CPUs, ctr.Mems)
 	}
 	return err
+}
+
+// cpuWeight maps the range of cpu.shares linearly to that of cpu.weight, as the kubelet does for a pod's cgroup.
+func cpuWeight(shares int64) int64 {
+	const minShares, maxShares, maxWeight = 2, 262144, 10000
+	return 1 + (shares-minShares)*(maxWeight-1)/(maxShares-minShares)
 }
 
 // deviceLister reports the devices of the plugin as a running kubelet does.

@@ -42,6 +42,7 @@ type recordedContainer struct {
 	Guaranteed bool   `json:"guaranteed,omitempty"`
 	Runs       bool   `json:"runs,omitempty"`
 	Shares     int64  `json:"shares"`
+	PodShares  int64  `json:"podShares,omitempty"` // of the whole pod, as its sandbox was told; older recordings lack it
 	CPUs       string `json:"cpus,omitempty"`
 	Mems       string `json:"mems,omitempty"`
 	Memory     int64  `json:"memory,omitempty"`
@@ -79,6 +80,7 @@ func (n *node) record(name, release string, config settings) (recording, error) 
 			Pod: c.request.SandboxConfig.Metadata.Uid, Name: c.request.Config.Metadata.Name,
 			Guaranteed: r.OomScoreAdj == guaranteedOOMScore, Runs: c.state == cri.ContainerState_CONTAINER_RUNNING,
 			Shares: r.CpuShares, CPUs: r.CpusetCpus, Mems: r.CpusetMems, Memory: r.MemoryLimitInBytes,
+			PodShares: c.request.SandboxConfig.GetLinux().GetResources().GetCpuShares(),
 		}
 		for _, h := range r.HugepageLimits {
 			one.Huge2M += h.Limit
