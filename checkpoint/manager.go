@@ -4,16 +4,17 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"reflect"
 	"sync"
 
 	"github.com/kubeckpt/ckpt/filestore"
-	"github.com/kubeckpt/ckpt/internal/readback"
+	"github.com/kubeckpt/ckpt/internal/state/readback"
 )
 
 // A Checkpoint is a value that can encode itself, decode itself and verify its own checksum.
 //
-// CreateCheckpoint also calls these methods on new values of the same type, from another goroutine. They should change nothing but
-// their receiver.
+// If the type is plain data, as package checksum defines it, CreateCheckpoint also calls these methods on new values of the type, from
+// another goroutine. They should change nothing but their receiver.
 type Checkpoint interface {
 	// MarshalCheckpoint returns the bytes to store, including the checksum.
 	MarshalCheckpoint() ([]byte, error)
@@ -28,9 +29,9 @@ type Checkpoint interface {
 type CheckpointManager interface {
 	// CreateCheckpoint writes checkpoint, and replaces any checkpoint with the same key.
 	//
-	// It first decodes the bytes into a new value. If they would be read as corrupt, it returns an error and writes nothing.
-	// That error does not match ErrCorruptCheckpoint. If CreateCheckpoint cannot tell how the program would read the bytes, it writes
-	// them. Package checksum lists the values that cause the error, and the limits of the check.
+	// If the checkpoint's type is plain data, it first decodes the bytes into a new value. If they would be read as corrupt, it returns
+	// an error and writes nothing. That error does not match ErrCorruptCheckpoint. Package checksum defines plain data, and lists the
+	// values that cause the error and the limits of the check.
 	CreateCheckpoint(checkpointKey string, checkpoint Checkpoint) error
 	// GetCheckpoint decodes the stored data into checkpoint and verifies it. It returns ErrCheckpointNotFound if the key does not
 	// exist. Errors from the checkpoint's own methods are returned unwrapped; checkpoint may then be partly or fully decoded.
@@ -85,9 +86,8 @@ func NewManager(store Store) CheckpointManager {
 }
 
 type manager struct {
-	mu       sync.Mutex // one method at a time, checkpoint's methods included
-	store    Store
-	readBack readback.Checker
+	mu    sync.Mutex // one method at a time, checkpoint's methods included
+	store Store
 }
 
 func (m *manager) CreateCheckpoint(key string, checkpoint Checkpoint) error {
@@ -100,7 +100,7 @@ func (m *manager) CreateCheckpoint(key string, checkpoint Checkpoint) error {
 	if err != nil {
 		return err
 	}
-	if err := m.readBack.Check(checkpoint, blob); err != nil {
+	if err := readback.Check(reflect.TypeOf(checkpoint), blob); err != nil {
 		return fmt.Errorf("checkpoint %q was not written: %w", key, err)
 	}
 	return m.store.Write(key, blob)

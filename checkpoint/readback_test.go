@@ -36,8 +36,8 @@ func writeAndRead(t *testing.T, value, reader checkpoint.Checkpoint) {
 	must(t, m.GetCheckpoint("key", reader))
 }
 
-// expectRefusal expects that the manager leaves the old data, with an error that blames field and nothing else.
-func expectRefusal(t *testing.T, value checkpoint.Checkpoint, field string) {
+// expectRefusal expects that the manager leaves the old data, with an error that gives this cause and no other.
+func expectRefusal(t *testing.T, value checkpoint.Checkpoint, cause string) {
 	t.Helper()
 	store := newMemStore()
 	store.values["key"] = []byte("old")
@@ -48,63 +48,66 @@ func expectRefusal(t *testing.T, value checkpoint.Checkpoint, field string) {
 	if errors.Is(err, checkpoint.ErrCorruptCheckpoint) {
 		t.Error("the error matches ErrCorruptCheckpoint")
 	}
-	ending := "JSON changes " + field + "; store such a field in a form that JSON keeps, as package checksum describes"
+	ending := "JSON changes " + cause + "; package checksum lists all such values"
 	if !strings.HasPrefix(err.Error(), `checkpoint "key" was not written: `) || !strings.HasSuffix(err.Error(), ending) {
 		t.Errorf("got %q, want the ending %q", err, ending)
 	}
 }
 
 func TestCreateRefusesUnreadable(t *testing.T) {
-	type omitted struct {
-		List []string `json:",omitempty"`
+	const (
+		clock     = " (a time keeps its clock reading and its zone; call UTC)"
+		notUTF8   = " (JSON replaces bytes that are not UTF-8; store a []byte)"
+		rawJSON   = " (raw JSON is compacted and escaped; store a string)"
+		omitted   = " (an empty map or slice comes back as nil; remove omitempty)"
+		otherType = " (a value in an interface can come back with another type; use a concrete type)"
+		notStored = " (JSON does not store such a field; leave it out of the checksum)"
+	)
+	type timed struct {
+		At, Never time.Time
+		Rows      []omitting
 	}
-	type hidden struct {
-		Name  string
-		count int
+	type named struct {
+		At   time.Time
+		Name string
 	}
+	type seven struct{ A, B, C, D, E, F, G omitting }
 	type sharing struct {
 		First *int
 		All   []*int
-	}
-	type onNode struct {
-		Since time.Time
-		node  string
 	}
 	shared := new(int)
 	now := time.Now()
 	tests := map[string]struct {
 		value checkpoint.Checkpoint
-		field string
+		cause string
 	}{
-		"clock":              {resetOf(now), "value.Value"},
-		"not UTF-8":          {resetOf("gpu-\xff"), "value.Value"},
-		"key not UTF-8":      {resetOf(map[string]int{"\xff": 1}), "value.Value[*]"},
-		"raw JSON, space":    {resetOf(json.RawMessage(`{"mtu": 9000}`)), "value.Value"},
-		"raw JSON, &":        {resetOf(json.RawMessage(`"a&b"`)), "value.Value"},
-		"omitted slice":      {resetOf(omitted{[]string{}}), "value.Value.List"},
-		"int in any":         {resetOf[any](1), "value.Value"},
-		"unexported field":   {resetOf(hidden{"a", 1}), "value.Value.count"},
-		"shared pointer":     {resetOf(sharing{shared, []*int{shared}}), "value.Value.All[*]"},
-		"many":               {resetOf([]any{1, 2, 3, 4, 5}), "value.Value[*]"},
-		"constructor, idle":  {mergedOf(entries{Map: map[string]omitting{}, Since: now}), "value.Value.Since"},
-		"constructor, entry": {mergedOf(entries{Map: map[string]omitting{"a": {[]string{}}}}), "value.Value.Map[*].List or value.Value.Since"},
-		"wrapped pointer":    {&wrapper{resetOf(now)}, "value.inner.Value"},
-		"embedded interface": {struct{ checkpoint.Checkpoint }{resetOf(now)}, "value.Checkpoint.Value"},
-		"sum of the JSON":    {&driverFile[any]{V1: &claimsOf[any]{map[string][]any{"a": {int64(1<<53 + 1)}}}}, "value.V1.Claims[*][*]"},
-		"sum set earlier":    {&sealedEarlier{"\xff", checksum.New("\xff")}, "value.Name"},
-		"clock in Marshal":   {&stamped{}, "value.reset.Value"},
-		"locks itself":       {&selfLocking{inner: *resetOf(now)}, "value.inner.Value"},
-		"appends":            {&appending{Items: []string{"\xff"}}, "value.Items[*] or value.count or value.salt or value.seed"},
-		"set in an entry":    {mergedOf(map[string]cpuset.CPUSet{"a": cpuset.New(1)}), "value.Value[*].elems"},
-		"set in a field":     {resetOf(cpuset.New(1)), "value.Value.elems"},
-		"set in an element":  {resetOf([]cpuset.CPUSet{cpuset.New(1)}), "value.Value[*].elems"},
-		"slice in an entry":  {mergedOf(map[string]struct{ ids []int }{"a": {[]int{1}}}), "value.Value[*].ids"},
-		"indented, hidden":   {indentedOf(map[string]hidden{"a": {"a", 1}}), "value.reset.Value[*].count"},
-		"indented, null":     {indentedOf(map[string]*null{"a": {}}), "value.reset.Value[*]"},
-		"constructor's node": {mergedOf(onNode{now, "a"}), "value.Value.Since"},
+		"clock":              {resetOf(now), "value.Value" + clock},
+		"not UTF-8":          {resetOf("gpu-\xff"), "value.Value" + notUTF8},
+		"key not UTF-8":      {resetOf(map[string]int{"\xff": 1}), "value.Value[*]" + notUTF8},
+		"raw JSON":           {resetOf(json.RawMessage(`{"mtu": 9000}`)), "value.Value" + rawJSON},
+		"omitted slice":      {resetOf(omitting{[]string{}}), "value.Value.List" + omitted},
+		"omitted in element": {mergedOf([]omitting{{[]string{}}}), "value.Value[*].List" + omitted},
+		"int in any":         {resetOf([]any{1, 2}), "value.Value[*]" + otherType},
+		"set in an entry":    {mergedOf(map[string]cpuset.CPUSet{"a": cpuset.New(1)}), "value.Value[*].elems" + notStored},
+		"shared pointer":     {resetOf(sharing{shared, []*int{shared}}), "a value"},
+		"two causes":         {resetOf(named{now, "\xff"}), "value.Value.At" + clock + " or value.Value.Name" + notUTF8},
+		"clock beside rows":  {mergedOf(timed{At: now, Rows: []omitting{{}}}), "value.Value.At" + clock},
+		"constructor, idle":  {mergedOf(entries{Map: map[string]omitting{}, Since: now}), "value.Value.Since" + clock},
+		"constructor, entry": {mergedOf(entries{Map: map[string]omitting{"a": {[]string{}}}}), "value.Value.Map[*].List" + omitted},
+		"wrapped pointer":    {wrapperOf(now), "value.inner.Value" + clock},
+		"embedded pointer":   {mergedOf(struct{ *Dated }{&Dated{At: now}}), "value.Value.Dated.At" + clock},
+		"sum set earlier":    {&sealedEarlier{"\xff", checksum.New("\xff")}, "value.Name" + notUTF8},
+		"sum of the JSON": {
+			&driverFile[any]{V1: &claimsOf[any]{map[string][]any{"a": {int64(1<<53 + 1)}}}}, "value.V1.Claims[*][*]" + otherType,
+		},
+		"cut list": {
+			resetOf(seven{G: omitting{[]string{}}}),
+			"value.Value.A.List, value.Value.B.List, value.Value.C.List, value.Value.D.List, value.Value.E.List and 2 more" + omitted,
+		},
 	}
 	for name, tt := range tests {
-		t.Run(name, func(t *testing.T) { expectRefusal(t, tt.value, tt.field) })
+		t.Run(name, func(t *testing.T) { expectRefusal(t, tt.value, tt.cause) })
 	}
 	if checkpoint.NewManager(newMemStore()).CreateCheckpoint("key", nil) == nil {
 		t.Error("nil was accepted")
@@ -112,144 +115,104 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 }
 
 func TestCreateWritesReadable(t *testing.T) {
-	type salted struct {
-		Name string
-		salt []byte
+	type optional struct {
+		V1 *omitting `json:",omitempty"`
 	}
-	type numa struct {
-		Used int
-		id   int
-	}
-	type ring struct {
-		Name string
-		Self *ring `json:"-"`
-	}
-	newRing := func() *ring {
-		r := &ring{}
-		r.Self = r
-		return r
-	}
-	idle := func() *merged[entries] { return mergedOf(entries{Map: map[string]omitting{}}) }
-	busy := func() *merged[entries] { return mergedOf(entries{Map: map[string]omitting{"a": {[]string{"gpu-0"}}}}) }
-	claim := unsorted{UID: "a", Devices: []string{"gpu-0"}}
-	loaded := busy()
-	_, err := loaded.MarshalCheckpoint()
-	must(t, err)
+	type embedding struct{ *Dated }
+	type many struct{ A, B, C, D, E, F, G, H, I, J, K omitting }
+	made := omitting{[]string{}}
+	idle := func() entries { return entries{Map: map[string]omitting{}} }
+	busy := entries{Map: map[string]omitting{"a": {[]string{"gpu-0"}}}}
 	tests := map[string]struct{ value, reader checkpoint.Checkpoint }{
-		"UTC":                  {resetOf(time.Now().UTC()), &reset[time.Time]{}},
-		"constructor, idle":    {idle(), idle()},
-		"constructor, busy":    {busy(), idle()},
-		"wrapped pointer":      {&wrapper{idle()}, &wrapper{idle()}},
-		"embedded interface":   {struct{ checkpoint.Checkpoint }{busy()}, idle()},
-		"constructor's scalar": {mergedOf(numa{1, 7}), mergedOf(numa{0, 7})},
-		"constructor's slice":  {mergedOf(salted{"a", []byte("s")}), mergedOf(salted{"", []byte("s")})},
-		"constructor's items":  {mergedOf([]numa{{1, 7}}), mergedOf([]numa{{0, 7}})},
-		"items with omitempty": {mergedOf([]omitting{{[]string{}}}), mergedOf([]omitting{{[]string{}}})},
-		"items with a decoder": {mergedOf([]device{{"a", "/dev/a"}}), mergedOf([]device{{"", "/dev/a"}})},
-		"items with an any":    {mergedOf([]any{&numa{Used: 1}}), mergedOf([]any{&numa{}})},
-		"reader's pointer":     {&anyValue{Data: claim}, &anyValue{Data: &unsorted{}}},
-		"hidden default":       {&defaulted{config: &unsorted{UID: "own"}}, &defaulted{config: &unsorted{UID: "own"}}},
-		"reader's option":      {&forNode{Node: "a", Checksum: checksum.New("a")}, &forNode{want: "a"}},
-		"index, global lock":   {&indexed{reset[string]{Value: "a"}, map[string]bool{}}, &indexed{index: map[string]bool{}}},
-		"cycle":                {mergedOf(newRing()), mergedOf(newRing())},
-		"appends":              {&appending{Items: []string{"a"}}, &appending{}},
-		"appends and counts":   {&appending{Items: []string{"a"}, count: 1, seed: 7}, &appending{seed: 7}},
-		"appends, with a salt": {&appending{Items: []string{"a"}, salt: []byte("s")}, &appending{salt: []byte("s")}},
-		"only reader has map":  {&makesMap{}, idle()},
-		"older format":         {&olderFormat{loaded}, &reset[int]{}},
-		"envelope":             {&envelope{resetOf("a")}, &reset[json.RawMessage]{}},
-		"format from a flag":   {&flagged{reset[string]{Value: "a"}, true}, &merged[string]{}},
-		"compares addresses":   {&keyed{Key: &defaultKey}, &keyed{Key: &defaultKey}},
-		"wrapper, nil pointer": {&optional{inner: resetOf(time.Now().UTC())}, &optional{inner: resetOf(time.Time{})}},
-		"decodes in place":     {&inPlace{resetOf("a")}, &inPlace{resetOf("")}},
+		"UTC":                   {loggingOf(time.Now().UTC()), loggingOf(time.Time{})},
+		"constructor, idle":     {loggingOf(idle()), loggingOf(idle())},
+		"constructor, busy":     {loggingOf(busy), loggingOf(idle())},
+		"no constructor, idle":  {loggingOf(entries{}), loggingOf(entries{})},
+		"made slice":            {loggingOf(made), loggingOf(made)},
+		"made behind a pointer": {loggingOf(optional{&made}), loggingOf(optional{&omitting{[]string{}}})},
+		"nil behind a pointer":  {loggingOf(optional{&omitting{}}), loggingOf(optional{})},
+		"nil pointer":           {loggingOf(optional{}), loggingOf(optional{})},
+		"embedded pointer":      {loggingOf(embedding{&Dated{}}), loggingOf(embedding{&Dated{}})},
+		"nil embedded pointer":  {loggingOf(embedding{}), loggingOf(embedding{})},
+		"too many combinations": {loggingOf(many{C: made}), loggingOf(many{C: made})},
+		"wrapped pointer":       {wrapperOf(idle()), wrapperOf(idle())},
+		"changed, not covered":  {&noted{*mergedOf(idle()), "\xff"}, &noted{merged: *mergedOf(idle())}},
 	}
-	for name, tt := range tests {
-		t.Run(name, func(t *testing.T) { writeAndRead(t, tt.value, tt.reader) })
+	// The check remembers its last guess for a type, so each case follows each other one.
+	for _, earlier := range tests {
+		for name, tt := range tests {
+			must(t, checkpoint.NewManager(newMemStore()).CreateCheckpoint("key", earlier.value))
+			calls.mismatches = 0
+			writeAndRead(t, tt.value, tt.reader)
+			if calls.mismatches > 0 {
+				t.Fatalf("%s: VerifyChecksum has seen %d mismatches", name, calls.mismatches)
+			}
+		}
 	}
 }
 
-// TestCreateWritesIfItCannotTell has values whose methods or parts rule out a check.
-func TestCreateWritesIfItCannotTell(t *testing.T) {
-	selfMap, selfSlice := map[string]any{}, make([]any, 2)
-	selfMap["a"], selfSlice[0], selfSlice[1] = selfMap, selfSlice, selfSlice
+func TestCreateWritesIfBytesDifferEachTime(t *testing.T) {
+	calls.mismatches = 0
+	m := checkpoint.NewManager(newMemStore())
+	must(t, m.CreateCheckpoint("key", &counting{}))
+	must(t, m.GetCheckpoint("key", &counting{}))
+	if calls.mismatches > 0 {
+		t.Errorf("VerifyChecksum has seen %d mismatches", calls.mismatches)
+	}
+}
+
+func TestCreateRemembersConstructor(t *testing.T) {
+	type lists struct{ A, B, C omitting }
+	value := loggingOf(lists{B: omitting{[]string{}}})
+	must(t, checkpoint.NewManager(newMemStore()).CreateCheckpoint("key", value))
+	calls.unmarshal = 0
+	must(t, checkpoint.NewManager(newMemStore()).CreateCheckpoint("key", value))
+	if calls.unmarshal != 1 {
+		t.Errorf("the second write has decoded the bytes %d times", calls.unmarshal)
+	}
+}
+
+func TestCreateChecksOnlyPlainData(t *testing.T) {
+	type skipped struct {
+		Cache map[string]int `json:"-"`
+	}
+	type nested struct{ Set *cpuset.CPUSet }
 	for name, value := range map[string]checkpoint.Checkpoint{
-		"nil pointer":     (*oneWay)(nil),
-		"panics":          &oneWay{Part: "panic"},
-		"cannot decode":   &oneWay{Part: "error"},
-		"never verifies":  &oneWay{},
-		"map in itself":   &oneWay{Part: selfMap},
-		"slice in itself": &oneWay{Part: selfSlice},
+		"function":          &beside[func()]{},
+		"channel":           &beside[chan bool]{},
+		"unexported string": &beside[string]{},
+		"unexported map":    &beside[map[string]int]{},
+		"unexported struct": &beside[*omitting]{},
+		"interface":         loggingOf[any](1),
+		"skipped field":     loggingOf(skipped{}),
+		"behind a pointer":  loggingOf(nested{}),
+		"in an array":       loggingOf([1]cpuset.CPUSet{}),
 	} {
+		calls.marshal, calls.unmarshal = 0, 0
 		store := newMemStore()
-		if err := checkpoint.NewManager(store).CreateCheckpoint("key", value); err != nil || len(store.values) != 1 {
-			t.Errorf("%s: got %v, and the store has %q", name, err, store.values)
+		must(t, checkpoint.NewManager(store).CreateCheckpoint("key", value))
+		if calls.marshal != 1 || calls.unmarshal != 0 || len(store.values) != 1 {
+			t.Errorf("%s: the calls are %+v, and the store has %q", name, calls, store.values)
 		}
 	}
 }
 
-func TestCreateLeavesSharedStateAlone(t *testing.T) {
-	loads := 0
-	for name, value := range map[string]checkpoint.Checkpoint{
-		"function": &notifying{onLoad: func() { loads++ }},
-		"pointer":  &notifying{loads: &loads},
-		"handle":   &handle{name: "a"},
-	} {
-		must(t, checkpoint.NewManager(newMemStore()).CreateCheckpoint("key", value))
-		if loads != 0 || len(registry) != 0 {
-			t.Fatalf("%s: the check has changed the program's state: %d, %v", name, loads, registry)
-		}
-	}
-}
-
-func TestCreateWithHeldMutex(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		start := time.Now()
-		good := &lockedByCaller{Value: "a"}
-		good.mu.Lock()
-		writeAndRead(t, good, &lockedByCaller{})
-
-		bad := &lockedByCaller{Value: "\xff"}
-		bad.mu.Lock()
-		expectRefusal(t, bad, "value.Value")
-
-		behindPointer := &lockedWrapper{Item: resetOf(time.Unix(1, 0).In(time.FixedZone("a", 0)))}
-		behindPointer.Lock()
-		expectRefusal(t, behindPointer, "value.Item.Value")
-
-		shared := &readLocking{}
-		shared.mu.RLock()
-		m := checkpoint.NewManager(newMemStore())
-		for range 4 {
-			must(t, m.CreateCheckpoint("key", shared))
-		}
-		shared.Value = "\xff"
-		if m.CreateCheckpoint("key", shared) == nil {
-			t.Error("a value is not checked while someone reads it")
-		}
-
-		summed, reader := &summedMutex{}, &summedMutex{}
-		summed.mu.Lock()
-		reader.mu.Lock()
-		writeAndRead(t, summed, reader)
-
-		if waited := time.Since(start); waited > time.Millisecond {
-			t.Errorf("the writes waited for %v", waited)
-		}
-	})
+func TestCreateWritesIfDecoderPanics(t *testing.T) {
+	writeAndRead(t, &neverRead{}, mergedOf(""))
 }
 
 // The race detector fails this test if the check reads the value without its mutex.
 func TestCreateWhileValueChanges(t *testing.T) {
-	value := &selfLocking{}
+	value := newGuarded()
 	m := checkpoint.NewManager(newMemStore())
 	var all sync.WaitGroup
 	for range 2 {
 		all.Go(func() {
-			for range 200 {
+			for i := range 200 {
 				value.mu.Lock()
-				value.inner.Value = time.Now().UTC()
+				value.Claims[strconv.Itoa(i%20)] = i
 				value.mu.Unlock()
-				if err := errors.Join(m.CreateCheckpoint("key", value), m.GetCheckpoint("key", &selfLocking{})); err != nil {
+				if err := errors.Join(m.CreateCheckpoint("key", value), m.GetCheckpoint("key", newGuarded())); err != nil {
 					t.Error(err)
 				}
 			}
@@ -258,66 +221,18 @@ func TestCreateWhileValueChanges(t *testing.T) {
 	all.Wait()
 }
 
-// The check cannot see these locks. If it iterates the map, the process dies. If it reads a field, the race detector fails.
-func TestCreateWhileValueChangesUnderOtherLock(t *testing.T) {
-	for name, pools := range map[string][]string{"zero reader": nil, "constructor": {"gpu"}} {
-		t.Run(name, func(t *testing.T) {
-			value := &globallyLocked{}
-			value.Value = pooled{Claims: map[string]int{}, pools: pools}
-			pointing := &lockedThroughPointer{mu: &globalLock}
-			stop := make(chan struct{})
-			var changer sync.WaitGroup
-			defer changer.Wait()
-			defer close(stop)
-			changer.Go(func() {
-				for i := 0; ; i++ {
-					select {
-					case <-stop:
-						return
-					default:
-					}
-					globalLock.Lock()
-					value.Value.Claims[strconv.Itoa(i%500)] = i
-					value.Value.Pending = strings.Repeat("x", i%2)
-					pointing.Value++
-					globalLock.Unlock()
-				}
-			})
-			m := checkpoint.NewManager(newMemStore())
-			for range 50 {
-				must(t, m.CreateCheckpoint("key", value))
-				must(t, m.GetCheckpoint("key", mergedOf(pooled{pools: pools})))
-				must(t, m.CreateCheckpoint("key", pointing))
-			}
-		})
-	}
-}
-
-// A value that changes right after it is encoded says nothing about the bytes.
-func TestCreateIgnoresLaterChange(t *testing.T) {
-	type lists struct {
-		Made, Late []string `json:",omitempty"`
-	}
-	value := &changing[lists]{later: lists{[]string{}, []string{"a"}}}
-	value.Value.Made = []string{}
-	m := checkpoint.NewManager(newMemStore())
-	must(t, m.CreateCheckpoint("key", value))
-	must(t, m.GetCheckpoint("key", mergedOf(lists{Made: []string{}})))
-}
-
 func TestCreateGivesUpOnBlockedDecoder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gate = make(chan struct{})
 		defer close(gate)
-		m := checkpoint.NewManager(newMemStore())
 		start := time.Now()
 		for range 100 {
-			must(t, m.CreateCheckpoint("key", &gated{}))
+			must(t, checkpoint.NewManager(newMemStore()).CreateCheckpoint("key", &gated{}))
 		}
-		if waited := time.Since(start); waited > 4*time.Second {
+		if waited := time.Since(start); waited >= 2*time.Second {
 			t.Errorf("the writes waited for %v", waited)
 		}
-		if m.CreateCheckpoint("key", resetOf("\xff")) == nil {
+		if checkpoint.NewManager(newMemStore()).CreateCheckpoint("key", resetOf("\xff")) == nil {
 			t.Error("other types are no longer checked")
 		}
 	})

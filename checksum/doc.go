@@ -21,6 +21,8 @@
 // [Dump] and [Sum] can print types under other names (see [Names]). They return an error if the text of a value is endless or
 // depends on memory addresses. Examples are a value with a non-nil channel, or with pointers as map keys.
 //
+// All functions are safe for concurrent use.
+//
 // # Values that change when they are stored
 //
 // If encoding and decoding changes a value, an intact file no longer matches its checksum. The text includes unexported fields, so
@@ -36,20 +38,30 @@
 //   - A value in an interface can come back with another type. For example, an int becomes a float64.
 //   - A field that JSON leaves out does not come back. A cpuset.CPUSet has only such a field, so store its String.
 //   - Some repeated addresses are printed as "<shown>", so a value must not have shared pointers.
+//   - Marshalling a protobuf message fills its hidden fields. Store the marshalled bytes instead of the message.
 //
-// The manager of package checkpoint refuses a write if it can tell that such a value makes the checkpoint corrupt. It never sees
-// the program's reader, so it cannot always tell. It then writes the checkpoint, mainly in these cases:
+// # The check of the checkpoint manager
 //
-//   - The reader's constructor could supply what is missing, such as an empty map or an unexported field. That includes
-//     the elements of a slice, but not the entries of a map. A decoder that starts from a zero value rules this case out.
-//   - Decoding or verifying fails with an error that is not [ErrCorruptCheckpoint], or the bytes may be meant for another type.
-//   - The checkpoint holds something that the manager cannot imitate, such as a function, a channel or an atomic value.
-//   - The checksum does not match, but the checkpoint has none of the values that are listed above.
-//   - The checkpoint's methods block, for example on a global lock that the caller holds. Each write then waits a second or more.
-//     After three such writes in a row, the manager stops checking that type.
+// The manager of package checkpoint refuses a write if such a value makes the checkpoint corrupt. The check follows three rules:
 //
-// The manager assumes that decoding replaces the entries of a map. It can therefore refuse a readable checkpoint if the checksum
-// covers a hidden field that the decoder copies from the constructor's entries. Leave such a field out of the checksum.
+//   - It never reads the caller's value. It decodes the bytes into a new value of the same type.
+//   - It checks only plain data, in which each field is stored by JSON or is a mutex. That applies to nested structs and pointers,
+//     but not to the entries of maps or the elements of slices. A time or a quantity counts as stored, and an interface does not. A
+//     struct that only wraps plain data, with or without a mutex, is plain data too. Any other type is written without a check.
+//   - VerifyChecksum sees no mismatch for a readable checkpoint. The reader's constructor may have made an omitted map or slice, so
+//     the check first looks for a combination of those that is encoded to the same bytes. If it finds one, the manager writes the file.
 //
-// All functions are safe for concurrent use.
+// The manager also writes the file in these cases:
+//
+//   - There are too many combinations: more than ten maps and slices are empty, or fewer in a large file. A decoder that starts from
+//     a zero value avoids most combinations.
+//   - A map or slice is empty, and MarshalCheckpoint gives other bytes on each call.
+//   - Decoding or verifying panics, or fails with an error that is not [ErrCorruptCheckpoint].
+//   - A method blocks, for example on a global lock that the caller holds. That write waits a second or more, and the process never
+//     checks the type again.
+//
+// The check assumes that decoding replaces the entries of maps and the elements of slices. It can therefore refuse a readable
+// checkpoint if the checksum covers something that only the constructor puts into them. Leave that out of the checksum.
+//
+// If UnmarshalCheckpoint verifies the checksum itself, it can see a mismatch while the check tries the combinations.
 package checksum

@@ -154,14 +154,8 @@ func openKubelets(dir string) (*manager, error) {
 		return nil, err
 	}
 	return &manager{
-		create: func(key string, d *document) error {
-			d.ofKubelet = true
-			return m.CreateCheckpoint(key, d)
-		},
-		get: func(key string, d *document) error {
-			d.ofKubelet = true
-			return m.GetCheckpoint(key, d)
-		},
+		create: func(key string, d *document) error { return m.CreateCheckpoint(key, kubeletDocument{d}) },
+		get:    func(key string, d *document) error { return m.GetCheckpoint(key, kubeletDocument{d}) },
 		remove: m.RemoveCheckpoint, list: m.ListCheckpoints,
 		notFound: kubeleterrors.ErrCheckpointNotFound, corrupt: kubeleterrors.CorruptCheckpointError{},
 	}, nil
@@ -180,28 +174,32 @@ func openOurs(dir string) (*manager, error) {
 	}, nil
 }
 
+// A document is plain data, so that ckpt's manager checks it.
 type document struct {
-	Value     string
-	Sum       uint64
-	ofKubelet bool // the document uses the kubelet's checksum package
+	Value string
+	Sum   uint64
 }
 
 func (d *document) MarshalCheckpoint() ([]byte, error) {
 	d.Sum = uint64(checksum.New(d.Value))
-	if d.ofKubelet {
-		d.Sum = uint64(kubeletsum.New(d.Value))
-	}
 	return json.Marshal(d)
 }
 
 func (d *document) UnmarshalCheckpoint(blob []byte) error { return json.Unmarshal(blob, d) }
 
 func (d *document) VerifyChecksum() error {
-	if d.ofKubelet {
-		return kubeletsum.Checksum(d.Sum).Verify(d.Value)
-	}
 	return checksum.Checksum(d.Sum).Verify(d.Value)
 }
+
+// A kubeletDocument uses the kubelet's checksum package.
+type kubeletDocument struct{ *document }
+
+func (d kubeletDocument) MarshalCheckpoint() ([]byte, error) {
+	d.Sum = uint64(kubeletsum.New(d.Value))
+	return json.Marshal(d.document)
+}
+
+func (d kubeletDocument) VerifyChecksum() error { return kubeletsum.Checksum(d.Sum).Verify(d.Value) }
 
 // A side is a manager with its directory.
 type side struct {

@@ -29,6 +29,9 @@ func BenchmarkManager(b *testing.B) {
 		b.Run(fmt.Sprint("sum-of-JSON/", size), func(b *testing.B) {
 			benchmarkManager(b, &summedJSON[claims]{Value: all}, func() checkpoint.Checkpoint { return &summedJSON[claims]{} })
 		})
+		b.Run(fmt.Sprint("constructor/", size), func(b *testing.B) {
+			benchmarkManager(b, newConstructed(all), func() checkpoint.Checkpoint { return newConstructed(claims{}) })
+		})
 	}
 }
 

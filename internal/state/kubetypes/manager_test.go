@@ -2,6 +2,7 @@ package kubetypes
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 	"time"
 
@@ -31,6 +32,31 @@ func (c *summedValue[T]) UnmarshalCheckpoint(data []byte) error {
 }
 
 func (c *summedValue[T]) VerifyChecksum() error { return c.Checksum.Verify(c.Value) }
+
+// constructed has the style of the kubelet: a constructor makes its omitted maps, and one of them stays empty.
+type constructed[T any] struct {
+	Entries    map[string]T `json:",omitempty"`
+	PodEntries map[string]T `json:",omitempty"`
+	Checksum   checksum.Checksum
+}
+
+func newConstructed[T any](entries map[string]T) *constructed[T] {
+	return &constructed[T]{Entries: entries, PodEntries: map[string]T{}}
+}
+
+func (c *constructed[T]) MarshalCheckpoint() ([]byte, error) {
+	c.Checksum = 0
+	c.Checksum = checksum.New(c)
+	return json.Marshal(c)
+}
+
+func (c *constructed[T]) UnmarshalCheckpoint(data []byte) error { return json.Unmarshal(data, c) }
+
+func (c *constructed[T]) VerifyChecksum() error {
+	content := *c
+	content.Checksum = 0
+	return c.Checksum.Verify(&content)
+}
 
 // summedJSON has a checksum of the JSON, as in most DRA drivers.
 type summedJSON[T any] struct {
@@ -77,6 +103,27 @@ func TestManagerRefusesExactlyTheUnreadable(t *testing.T) {
 	}
 }
 
+func TestManagerNamesTheCause(t *testing.T) {
+	type object struct {
+		metav1.ObjectMeta
+		Conditions []metav1.Condition
+		Size       resource.Quantity
+		Config     runtime.RawExtension
+	}
+	store, err := filestore.Open(filestore.OS{}, t.TempDir())
+	must(t, err)
+	for cause, value := range map[string]object{
+		"value.Value.Size (a quantity can come back in another notation; store a string)": {Size: resource.MustParse("1.5Gi")},
+		"value.Value.Conditions[*].LastTransitionTime (a Kubernetes time":                 {Conditions: []metav1.Condition{{LastTransitionTime: metav1.Now()}}},
+		"value.Value.Config (raw JSON":                                                    {Config: runtime.RawExtension{Raw: []byte(`{"mtu": 9000}`)}},
+	} {
+		err := checkpoint.NewManager(store).CreateCheckpoint("key", &summedValue[object]{Value: value})
+		if err == nil || !strings.Contains(err.Error(), cause) || strings.Contains(err.Error(), "ObjectMeta") {
+			t.Errorf("got %v, want %q and no unset field", err, cause)
+		}
+	}
+}
+
 // writeInEachStyle writes value as a field and as an entry, with both kinds of checksum. It returns the number of refusals.
 func writeInEachStyle[T any](t *testing.T, m checkpoint.CheckpointManager, value T) (refusals int) {
 	t.Helper()
@@ -86,6 +133,7 @@ func writeInEachStyle[T any](t *testing.T, m checkpoint.CheckpointManager, value
 		{&summedJSON[T]{Value: value}, &summedJSON[T]{}},
 		{&summedValue[map[string]T]{Value: entries}, &summedValue[map[string]T]{}},
 		{&summedJSON[map[string]T]{Value: entries}, &summedJSON[map[string]T]{}},
+		{newConstructed(entries), newConstructed(map[string]T{})},
 	} {
 		refusal := m.CreateCheckpoint("key", c.written)
 		data, err := c.written.MarshalCheckpoint()

@@ -10,7 +10,7 @@ import (
 // group and of the groups before it. It belongs to the longest directory that contains it.
 var groups = [][]string{
 	{"checksum", "filestore", "internal/storemark", "internal/collections", "internal/quantity", "internal/recent", "internal/sorted", "internal/text"},
-	{"internal/state", "internal/readback", "migrate", "checkpoint"},
+	{"internal/state", "migrate", "checkpoint"},
 	{"internal/kubelet", "checkpoint/kubelet"},
 	{"internal/node"},
 	{"internal/host", "internal/judgement"},
@@ -21,7 +21,7 @@ var groups = [][]string{
 // Pure packages turn values into values. They import no package that touches the machine.
 var pure = []string{
 	"checksum", "migrate", "internal/collections", "internal/quantity", "internal/recent", "internal/sorted", "internal/text",
-	"internal/state", "internal/readback", "internal/kubelet", "checkpoint/kubelet", "internal/node", "internal/judgement",
+	"internal/state", "internal/kubelet", "checkpoint/kubelet", "internal/node", "internal/judgement",
 	"internal/host/launch", "internal/host/shell", "internal/host/sniff", "internal/host/systemd",
 	"cmd/ckpt/internal/page", "cmd/ckpt/internal/report", "cmd/ckpt/internal/output", "cmd/ckpt/internal/fileanswer",
 }
