@@ -197,7 +197,8 @@ func (r driverReader) registeredDrivers(ctx context.Context, sockets []string) (
 // pluginInfo is what a plugin in the kubelet's registry says about itself.
 type pluginInfo struct{ kind, name string }
 
-// askPlugin asks the plugin at a socket for its type and name over gRPC, as the kubelet does.
+// askPlugin asks the plugin at a socket for its type and name over gRPC, as the kubelet does. The result is empty for a server
+// that offers no registration, such as the endpoint of a CSI driver.
 func (f nodeFiles) askPlugin(ctx context.Context, socket string) (plugin pluginInfo, err error) {
 	const method = "/pluginregistration.Registration/GetInfo" // its request is empty, and it needs no metadata
 	const fieldType, fieldName = 1, 2                         // in its response, the protobuf message PluginInfo
@@ -209,5 +210,8 @@ func (f nodeFiles) askPlugin(ctx context.Context, socket string) (plugin pluginI
 		plugin = pluginInfo{kind: info.Get(fieldType).String(), name: info.Get(fieldName).String()}
 		return nil
 	})
+	if errors.Is(err, unixgrpc.ErrUnimplemented) {
+		return pluginInfo{}, nil
+	}
 	return plugin, err
 }

@@ -44,10 +44,14 @@ func listenAt(t *testing.T, socket string) *net.UnixListener {
 
 // serveGRPC answers every call at a socket with one message.
 func serveGRPC(t *testing.T, socket string, message []byte) {
-	s := &http.Server{Protocols: new(http.Protocols), Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	serveHTTP2(t, socket, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Grpc-Status", "0")
 		w.Write(append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...))
-	})}
+	})
+}
+
+func serveHTTP2(t *testing.T, socket string, handler http.HandlerFunc) {
+	s := &http.Server{Protocols: new(http.Protocols), Handler: handler}
 	s.Protocols.SetUnencryptedHTTP2(true)
 	go s.Serve(listenAt(t, socket))
 	t.Cleanup(func() { s.Close() })

@@ -2,6 +2,7 @@ package command
 
 import (
 	"maps"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -179,6 +180,22 @@ func TestWhichSocketsAreDevicePlugins(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestEndpointOfAStorageDriverInTheRegistry(t *testing.T) {
+	const unimplemented, unavailable = "12", "14"
+	for status, want := range map[string]int{unimplemented: exitGood, unavailable: exitUndecided} {
+		n := newPodNode(t, podNeeds{extended: oneGPU})
+		n.kubeletRuns = true
+		delete(n.Others, gpuSocket)
+		n.Others["var/lib/kubelet/device-plugins/"], n.Others["var/lib/kubelet/plugins_registry/disks.example.com/"] = "", ""
+		waysToLoseDeviceFile["blank"](n)
+		root := n.write(false)[1]
+		serveHTTP2(t, root+"/var/lib/kubelet/plugins_registry/disks.example.com/csi.sock", func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Grpc-Status", status)
+		})
+		saysAlsoOfArchive(t, root, want)
 	}
 }
 

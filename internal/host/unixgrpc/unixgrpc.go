@@ -27,6 +27,9 @@ var codes = []string{"OK", "Canceled", "Unknown", "InvalidArgument", "DeadlineEx
 	"PermissionDenied", "ResourceExhausted", "FailedPrecondition", "Aborted", "OutOfRange", "Unimplemented", "Internal",
 	"Unavailable", "DataLoss", "Unauthenticated"}
 
+// ErrUnimplemented matches the error of a call to a server that does not have the method.
+var ErrUnimplemented = errors.New("status Unimplemented")
+
 // Call calls a unary or server-streaming gRPC method at a Unix socket, and passes each message of the response to
 // receive. request is the encoded protobuf message to send. Both it and metadata, the headers of the call, may be nil.
 func Call(ctx context.Context, socket, method string, metadata map[string]string, request []byte, receive func(Message) error) error {
@@ -109,6 +112,9 @@ func statusError(resp *http.Response) error {
 	text := field("Grpc-Message")
 	if decoded, err := url.PathUnescape(text); err == nil {
 		text = decoded
+	}
+	if codes[code] == "Unimplemented" {
+		return fmt.Errorf("%w: %.200q", ErrUnimplemented, text)
 	}
 	return fmt.Errorf("status %s: %.200q", codes[code], text)
 }
