@@ -118,6 +118,32 @@ func TestHarmlessInputReachesNoLimit(t *testing.T) {
 	saysAlsoOfArchive(t, n.write(false)[1], exitGood)
 }
 
+func TestHookThatRunsItself(t *testing.T) {
+	const asRoot = `if [ "$(id -u)" != 0 ]; then exec sudo /opt/hook "$@"; fi` + "\n"
+	for title, c := range map[string]struct {
+		script string
+		code   int
+		want   string
+	}{
+		"as root":                {asRoot + "rm -f /tmp/lock\n", exitGood, ""},
+		"through another script": {"sh /opt/helper\n", exitGood, ""},
+		"with more arguments":    {`[ "$1" = locked ] || bash /opt/hook locked "$@"` + "\n", exitGood, ""},
+		"and deletes a file":     {asRoot + "rm -f /var/lib/kubelet/cpu_manager_state\n", exitUndecided, "may delete cpu_manager_state"},
+		"to delete a file":       {`[ -n "$1" ] || /opt/hook /var/lib/kubelet/cpu_manager_state` + "\nrm -f $1\n", exitUndecided, "may delete"},
+	} {
+		t.Run(title, func(t *testing.T) {
+			n := newPodNode(t, podNeeds{pinned: true})
+			n.Others[kubeletUnit] = "[Service]\nExecStartPre=/opt/hook\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml $ARGS\n"
+			n.Others["opt/hook"], n.Others["opt/helper"] = "#!/bin/sh\n"+c.script, "/opt/hook\n"
+			saysAlsoOfArchive(t, n.write(false)[1], c.code, c.want)
+			if c.code == exitGood {
+				n.Files[fakenode.CPUFile] = []byte{}
+				says(t, "fix --yes"+n.flags(), exitGood)
+			}
+		})
+	}
+}
+
 func TestStepsEndAlthoughAnInputIsPastALimit(t *testing.T) {
 	n := newPodNode(t, podNeeds{pinned: true})
 	n.Config["staticPodPath"], n.kubeletRuns = "/"+manifestDir, true

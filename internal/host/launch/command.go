@@ -17,9 +17,17 @@ import (
 type command struct {
 	argv        []word // not empty
 	env         map[string]word
-	setting     string // the setting that runs it, such as "ExecStartPre"
-	conditional bool   // it may not run, for example because it is inside an "if"
-	scripted    bool   // a shell runs it, so wildcards in its arguments are expanded
+	setting     string       // the setting that runs it, such as "ExecStartPre"
+	conditional bool         // it may not run, for example because it is inside an "if"
+	scripted    bool         // a shell runs it, so wildcards in its arguments are expanded
+	inHook      bool         // a hook runs it, and not the service's main command
+	callers     []scriptCall // the scripts that lead to it, from the outermost on
+}
+
+// scriptCall is a shell script with the arguments that it was given.
+type scriptCall struct {
+	script word
+	args   []word
 }
 
 func (c command) program() string  { return c.argv[0].Text }
@@ -182,8 +190,8 @@ const maxWrapperWords = 200
 // unwrapCommand returns the commands that c finally runs, looking through wrappers and shell scripts. For "nice -n 5 kubelet"
 // that is "kubelet", and for a script it is every command in the script. If c is neither, the result is c itself.
 //
-// A script may call itself, so the work is limited. Once more than maxSteps wrappers and scripts of this service have been
-// unwrapped, c is returned as it is, and a gap is added.
+// A hook's script that calls itself is not followed again. Other work is limited too: once more than maxSteps wrappers and
+// scripts of this service have been unwrapped, c is returned as it is, and a gap is added.
 func (l *launch) unwrapCommand(c command) []command {
 	if l.unwrapSteps > maxSteps {
 		l.addLimitGap(c.argv[0].File, fmt.Errorf("the limit for a service is %d wrappers and scripts", maxSteps))
@@ -203,6 +211,13 @@ func (l *launch) unwrapCommand(c command) []command {
 	if script.Text == "" {
 		return []command{c}
 	}
+	if i := slices.IndexFunc(c.callers, func(caller scriptCall) bool { return caller.script == script }); i >= 0 && c.inHook {
+		if slices.EqualFunc(c.callers[i].args, args, func(a, b word) bool { return a.Text == b.Text }) {
+			return nil // it runs the same commands again, as after "exec sudo"
+		}
+		return []command{c} // with other arguments it may delete other files, which hiddenDeletion reports
+	}
+	callers := append(slices.Clip(c.callers), scriptCall{script, args})
 	l.unwrapSteps++
 	sh := shell.New(c.env, args, l.readSourcedFile)
 	sh.Run(script.Text, script.File)
@@ -214,7 +229,8 @@ func (l *launch) unwrapCommand(c command) []command {
 	env := sh.Vars() // every command gets the variables as they are at the end of the script, and not at its own line
 	for _, inner := range sh.Commands {
 		mayNotRun := c.conditional || inner.Conditional
-		scripted := command{argv: inner.Argv, env: env, setting: c.setting, conditional: mayNotRun, scripted: true}
+		scripted := command{argv: inner.Argv, env: env, setting: c.setting, conditional: mayNotRun, scripted: true, inHook: c.inHook,
+			callers: callers}
 		all = append(all, l.unwrapCommand(scripted)...)
 	}
 	isShort := l.unwrapSteps == stepsBefore && len(all) <= maxShortScript && sh.LimitError() == nil

@@ -207,7 +207,9 @@ func (l *launch) examineHook(hook, start systemd.Command) {
 	if !usesUnsetVariables {
 		l.flaglessHook = hook.Setting
 	}
-	commands := l.unwrapCommand(l.unitCommand(hook))
+	first := l.unitCommand(hook)
+	first.inHook = true
+	commands := l.unwrapCommand(first)
 	l.findDeletions(commands)
 	l.flaglessHook = ""
 	// A copy of a node normally lacks the standard tools. Any other missing program may be a script that deletes state files.
