@@ -150,7 +150,7 @@ func (r runningReader) containerdDirs() []string {
 func (r runningReader) observePods(ctx context.Context) running.Observation {
 	startedAt := time.Now()
 	files := runningFiles{r.files, r.files.root.WithQuota(maxRecords, "records of containers")}
-	source := running.Source{Files: files, StateDir: r.snap.Dir, Containerd: r.containerdDirs(),
+	source := running.Source{Files: files, StateDir: r.snap.Dir, Containerd: r.containerdDirs(), CRIOStorage: crioStorageDirs(r.files),
 		QueryRuntime: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }}
 	if r.snap.Live && !r.snap.SOS {
 		source.LiveAt = startedAt

@@ -36,11 +36,27 @@ func configuredDirs(files nodeFiles, dirsIn func(toml []byte) []string, defaults
 var cniDirSetting = regexp.MustCompile(`(?m)^[^#\n]*\b(?:conf|network)_dir["']?\s*=\s*["'](/[^"'\n]*)`)
 
 // cniDirsIn returns the directories for CNI configuration that a configuration file of the container runtime names.
-func cniDirsIn(toml []byte) (dirs []string) {
-	for _, setting := range cniDirSetting.FindAllSubmatch(toml, -1) {
-		dirs = append(dirs, string(setting[1]))
+func cniDirsIn(toml []byte) []string { return settingsIn(toml, cniDirSetting) }
+
+// settingsIn returns the first group of each match of setting in a configuration file.
+func settingsIn(toml []byte, setting *regexp.Regexp) (values []string) {
+	for _, match := range setting.FindAllSubmatch(toml, -1) {
+		values = append(values, string(match[1]))
 	}
-	return dirs
+	return values
+}
+
+// storageSetting matches graphroot in storage.conf, and root in CRI-O's own configuration. Its only group is the directory.
+var storageSetting = regexp.MustCompile(`(?m)^[ \t]*(?:graph)?root\s*=\s*["'](/[^"'\n]*)`)
+
+// crioStorageDirs returns the configured directories in which CRI-O may keep its containers on disk.
+func crioStorageDirs(files nodeFiles) []string {
+	if !files.isDir("/run/containers/storage") { // CRI-O has no containers
+		return nil
+	}
+	dirsIn := func(toml []byte) []string { return settingsIn(toml, storageSetting) }
+	shared, _ := files.readFile("/etc/containers/storage.conf")
+	return configuredDirs(files, dirsIn, dirsIn(shared)...)
 }
 
 // lacksNetwork reports whether the container runtime has a directory for CNI configuration, but no network is defined in

@@ -132,3 +132,31 @@ func TestEmptyCgroupEndsOnlyAContainerThatCRIOHasStopped(t *testing.T) {
 	n.kubeletRuns, n.Files[fakenode.CPUFile] = false, []byte{}
 	says(t, "fix --yes"+n.flags(), exitBad, "prod/db", "--allow-loss")
 }
+
+func TestEmptyCgroupUnderCRIOWithMovedStorage(t *testing.T) {
+	const storageConf = "[storage]\n# graphroot = \"/old\"\ngraphroot = \"/data/containers/storage\"\n"
+	for title, c := range map[string]struct {
+		file, config, status string
+		code                 int
+	}{
+		"ended":                      {"etc/containers/storage.conf", storageConf, "stopped", exitGood},
+		"moved by a flag":            {"etc/crio/crio.conf", "", "stopped", exitGood},
+		"running":                    {"etc/containers/storage.conf", storageConf, "running", exitUndecided},
+		"running, moved in drop-ins": {"etc/crio/crio.conf.d/10-root", "[crio]\nroot = '/data/containers/storage'", "running", exitUndecided},
+	} {
+		t.Run(title, func(t *testing.T) {
+			n := newPodNode(t, podNeeds{pinned: true})
+			id, _ := runtimeIDs(dbUID)
+			earlier := strings.Repeat("e", len(id))
+			n.Others[guaranteedSlice(dbUID)+"/crio-"+earlier+".scope/cgroup.events"] = "populated 0\n"
+			n.Others["run/"+crioRecords+earlier+"/userdata/config.json"] = n.Others["run/"+crioRecords+id+"/userdata/config.json"]
+			n.Others["data/"+crioRecords+earlier+"/userdata/state.json"] = `{"status":"` + c.status + `"}`
+			n.Others[c.file] = c.config
+			saysAlsoOfArchive(t, n.write(false)[1], c.code)
+			if c.code == exitGood {
+				n.Files[fakenode.CPUFile] = []byte{}
+				says(t, "fix --yes"+n.flags(), exitGood)
+			}
+		})
+	}
+}

@@ -39,8 +39,11 @@ func Read(src Source) Observation {
 		case !r.inCgroup[t.id]:
 			r.checkTaskWithoutCgroup(t, podsWithDir)
 		case p == nil || p.Stopped: // the task has processes in its cgroup, or its pod has none at all
-		case t.store == crioRunStore: // an empty cgroup shows no more than a missing one, so CRI-O's status decides
-			r.checkTaskWithoutCgroup(t, podsWithDir)
+		case t.store == crioRunStore:
+			// The container has ended, unless CRI-O's status says otherwise, as it does with gVisor.
+			if r.crioStatus(t.id) != "" {
+				r.checkTaskWithoutCgroup(t, podsWithDir)
+			}
 		default:
 			r.addIfSandboxed(p, t)
 		}

@@ -57,12 +57,18 @@ func (r *reader) listTasks() (tasks []task) {
 
 // crioStatus returns a container's status in CRI-O's state.json: "created", "running" or "stopped"; "" if unknown.
 func (r *reader) crioStatus(id string) string {
-	var state spec
-	blob, _, err := r.Files.Read(path.Join(crioDiskStore.dir, id, "userdata/state.json"))
-	if err != nil || json.Unmarshal(blob, &state) != nil {
-		return ""
+	dirs := []string{crioDiskStore.dir}
+	for _, storage := range r.CRIOStorage {
+		dirs = append(dirs, path.Join(storage, "overlay-containers"))
 	}
-	return state.Status
+	for _, dir := range dirs {
+		var state spec
+		blob, _, err := r.Files.Read(path.Join(dir, id, "userdata/state.json"))
+		if err == nil && json.Unmarshal(blob, &state) == nil {
+			return state.Status
+		}
+	}
+	return ""
 }
 
 // isAbandoned reports whether CRI-O has created a container that will never start. That is so if the container still has the

@@ -23,6 +23,8 @@ type Source struct {
 	// containerd, such as /run/containerd.
 	StateDir   string
 	Containerd []string
+	// CRIOStorage are the directories that the node's configuration names for CRI-O's storage on disk.
+	CRIOStorage []string
 	// LiveAt is the current time if Files are those of a running system, and zero for a copy.
 	LiveAt time.Time
 	// QueryRuntime returns containerd's records of some pods. It is called at most once, for the
