@@ -61,7 +61,8 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 	case snap.NoKubelet():
 		return nil, fmt.Errorf("there is no kubelet: %s does not exist", snap.HostDir)
 	}
-	addresses := addressesOf(snap)
+	// The host name and the flag may differ from the name by which the list of pods knows the node.
+	addresses := secret.AddressesOfNode(snap.Name, r.facts.Launch.Hostname, config.NewLine(r.facts.Launch.Args.Strings()).Hostname)
 	safeName := cmp.Or(unsafeInName.ReplaceAllString(addresses.ReplaceString(snap.Name), "_"), "node")
 	// The name is shortened so that it fits into a file name of 255 bytes, even with a prefix and an extension.
 	collection := &Collection{Snapshot: snap, Top: fmt.Sprintf("%.200s", safeName)}
@@ -76,7 +77,7 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 		return masked
 	})
 	slices.Sort(collection.Masked)
-	recording.Rename(addresses.ReplaceString) // the node's name may be an address, and is a part of the names of its static pods
+	recording.Rename(addresses.ReplaceString) // the node's name may contain an address, and is a part of the names of its static pods
 	r.facts.StaticPods.Invalid = slices.Clone(r.facts.StaticPods.Invalid)
 	for i := range r.facts.StaticPods.Invalid { // the reason may quote any part of the manifest
 		r.facts.StaticPods.Invalid[i].Why = "an archive leaves out the reason, which ckpt verify shows on the node"
@@ -90,14 +91,6 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 		return collection, ctx.Err()
 	}
 	return collection, err
-}
-
-// addressesOf returns the substitutes for a node's public IP addresses. If the node's name is one, it gets the first
-// substitute, so that the name is the same in all archives of the node.
-func addressesOf(snap *node.Snapshot) *secret.Addresses {
-	addresses := new(secret.Addresses)
-	addresses.ReplaceString(snap.Name)
-	return addresses
 }
 
 // maskFile returns the content of a collected file with its secrets masked.
@@ -129,7 +122,7 @@ func MaskAlike(ctx context.Context, nodes []*node.Snapshot) {
 		if n.Collected {
 			continue
 		}
-		addresses := addressesOf(n)
+		addresses := secret.AddressesOfNode(n.Name)
 		for name, content := range sorted.All(n.Files) {
 			n.Files[name] = maskState(ctx, name, content, addresses)
 		}

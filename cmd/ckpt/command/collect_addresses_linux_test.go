@@ -2,11 +2,15 @@ package command
 
 import (
 	"bytes"
+	"encoding/base64"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -74,6 +78,133 @@ func TestCollectTreatsAnIPv6AddressAsAWhole(t *testing.T) {
 		if strings.Contains(content, "2600:") {
 			t.Errorf("%s: the archive has a part of the address", address)
 		}
+	}
+}
+
+func TestCollectReplacesAnIPv6AddressWithAZone(t *testing.T) {
+	const address = "2600:1f18:4a3:6902::7%ens5"
+	n, dir := newFakeNode(t), t.TempDir()
+	n.LaunchWithFlags("--node-ip="+address+" --manifest-url=http://["+address+"]:80/", "# "+address)
+	n.Config["address"], n.Config["clusterDNS"] = address, []string{address}
+	addDeviceAt(n, address)
+	n.Files[fakenode.CPUFile] = append(n.Files[fakenode.CPUFile], "\nping "+address...)
+	n.Write(dir)
+	archive := collected(t, dir)
+	content := string(readAll(t, gunzip(t, archive)))
+	for _, part := range []string{"2600:", ":1f18", ":6902:"} {
+		if strings.Contains(content, part) {
+			t.Errorf("the archive has %q", part)
+		}
+	}
+	sameCodes(t, dir, archive)
+}
+
+// sameCodes checks that a node and its archive get the same findings and kinds of steps.
+func sameCodes(t *testing.T, dir, archive string) {
+	t.Helper()
+	codes := func(input string) string {
+		code, out, errs := runCkpt("verify", "-o", "json", input)
+		return fmt.Sprint(code, regexp.MustCompile(`"(code|kind|state|outcome)": "[^"]*"`).FindAllString(out, -1), errs)
+	}
+	if got, want := codes(archive), codes(dir); got != want {
+		t.Errorf("the archive has %s\nwant %s", got, want)
+	}
+}
+
+func TestDeviceFileWithACutChecksumKeepsItsAdvice(t *testing.T) {
+	for id, stays := range map[string]bool{"3-1.2.3.4": true, "44.0.0.7": false} {
+		n, dir := newFakeNode(t), t.TempDir()
+		n.StartContainers()
+		addDeviceAt(n, id)
+		n.Files[fakenode.DeviceFile] = n.Files[fakenode.DeviceFile][:len(n.Files[fakenode.DeviceFile])-3]
+		n.Write(dir)
+		archive := collected(t, dir)
+		if has := bytes.Contains(readAll(t, gunzip(t, archive)), []byte(id)); has != stays {
+			t.Errorf("the archive has %s: %t, want %t", id, has, stays)
+		}
+		sameCodes(t, dir, archive)
+	}
+}
+
+// nodeNamed returns a node with a static pod and a claim, which both have the node's name in them.
+func nodeNamed(t *testing.T, name string) *fakenode.Node {
+	n := pinnedControlPlane(t)
+	n.Name, n.Pods[apiServerUID] = name, "default_api-"+name
+	giveClaim(n, "gpu.example.com", kubelet.ClaimDevice{PoolName: name, DeviceName: "gpu-0"})
+	return n
+}
+
+func TestCollectReplacesTheAddressInTheNodesName(t *testing.T) {
+	const claims = "dra_manager_state"
+	changes := map[string]func(n *fakenode.Node){
+		"healthy":         func(*fakenode.Node) {},
+		"empty CPU file":  func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = []byte{} },
+		"edited manifest": func(n *fakenode.Node) { addManifest(n, "api", 64) },
+		"flags": func(n *fakenode.Node) {
+			n.LaunchWithFlags("--hostname-override="+strings.ToUpper(n.Name)+" --cert-dir=/etc/"+n.Name+" --node-ip=44.7.8.9", "# "+n.Name)
+			n.Name = "localhost"
+		},
+		"edited claims": func(n *fakenode.Node) {
+			n.Files[claims] = bytes.Replace(n.Files[claims], []byte("gpu-0"), []byte("gpu-1"), 1)
+		},
+		"cut checksum":  func(n *fakenode.Node) { n.Files[claims] = n.Files[claims][:len(n.Files[claims])-3] },
+		"pasted prompt": func(n *fakenode.Node) { n.Files[claims] = append(n.Files[claims], "\nroot@"+n.Name+":~#"...) },
+		"backup": func(n *fakenode.Node) {
+			n.Others["var/lib/kubelet/"+claims+".bak"], n.Files[claims] = string(n.Files[claims]), []byte("{")
+		},
+		"pods of 1.38": func(n *fakenode.Node) {
+			pod := kubepod.NewPod()
+			meta := pod.Add("ObjectMeta")
+			meta.SetText("UID", apiServerUID)
+			meta.SetText("Namespace", "default")
+			meta.SetText("Name", "api-"+n.Name)
+			pod.Add("Spec").Append("Containers").SetText("Name", "app")
+			list := base64.StdEncoding.EncodeToString(kubepod.Encode([]*kubepod.Object{pod}))
+			unsigned := fmt.Appendf(nil, `{"version":"v2","data":"{\"podList\":\"%s\"}","checksum":1}`, list)
+			n.Release, n.Files[fakenode.AllocatedFile] = "1.38", withOtherChecksums(fakenode.AllocatedFile, unsigned, true)
+		},
+	}
+	for name, substitute := range map[string]string{"ip-44-7-8-9": "ip-203-0-113-1", "master1.44.7.8.9.nip.io": "master1.203.0.113.1.nip.io"} {
+		for title, change := range changes {
+			t.Run(title, func(t *testing.T) {
+				t.Parallel()
+				n, dir := nodeNamed(t, name), t.TempDir()
+				change(n)
+				n.Write(dir)
+				archive := collected(t, dir)
+				wantNoAddress(t, archive)
+				sameCodes(t, dir, archive)
+				_, want, _ := runCkpt("explain", dir)
+				_, got, _ := runCkpt("explain", archive)
+				if strings.Count(got, substitute) != strings.Count(want, name) {
+					t.Errorf("the archive's answer is\n%s\nwant %s wherever the node's has its name:\n%s", got, substitute, want)
+				}
+			})
+		}
+	}
+}
+
+func TestCollectReplacesTheAddressInEachNameOfTheNode(t *testing.T) {
+	for host, listed := range map[string]string{"worker-1": "ip-44-7-8-9.ec2.internal", "ip-44-7-8-9": "worker-1"} {
+		n, archive := newPodNode(t, podNeeds{pinned: true}), t.TempDir()+"/node.tar.gz"
+		n.Name = listed
+		flags := n.write(true)
+		setContent(t, flags[1]+"/etc/hostname", host)
+		says(t, "collect "+strings.Join(flags, " ")+" "+archive, exitGood)
+		wantNoAddress(t, archive)
+		says(t, "verify --strict "+archive, exitGood)
+	}
+}
+
+// wantNoAddress checks that 44.7.8.9 is in no name or content of the archive, nor in its encoded pods.
+func wantNoAddress(t *testing.T, archive string) {
+	t.Helper()
+	content := readAll(t, gunzip(t, archive))
+	for _, list := range regexp.MustCompile(`podList\\":\\"([^\\]*)`).FindAllSubmatch(content, -1) {
+		content, _ = base64.StdEncoding.AppendDecode(content, list[1])
+	}
+	if found := regexp.MustCompile(`[[:print:]]*44[-.]7[-.]8[-.]9`).Find(content); found != nil {
+		t.Errorf("the archive has %q", found)
 	}
 }
 

@@ -16,11 +16,15 @@ import (
 // The zero value is ready for use.
 type Addresses struct {
 	substitutes map[netip.Addr]string
+	inNames     []namedAddress // see AddressesOfNode
 }
 
 var (
-	// dottedNumbers may be an IPv4 address. It includes the "v" of a version such as v1.30.2.1, which then does not parse.
-	dottedNumbers = lazyregexp.New(`(?:\bv)?\d+(?:\.\d+){3,}`)
+	// dottedNumbers may be an IPv4 address. It includes the "v" of a version such as v1.30.2.1, which then does not parse. Its
+	// first group is what comes before the ports in the ID of a USB device, such as 3-1.2.3.4 or usb-0:1.2.3.4.
+	dottedNumbers = lazyregexp.New(`(\d+-|usb-\d+:)?(?:\bv)?\d+(?:\.\d+){3,}`)
+	// usbPorts matches a chain of ports. A hub has at most 31, and counts them from 1.
+	usbPorts = lazyregexp.New(`^(?:(?:[1-9]|[12]\d|3[01])\b\.?)+$`)
 	// colonRun may end in an IPv6 address.
 	colonRun = lazyregexp.New(`[[:alnum:]]*(?::[[:alnum:]]*){2,}`)
 
@@ -39,6 +43,9 @@ func prefixes(list string) (all []netip.Prefix) {
 
 // Replace returns a copy of text in which each public IP address is replaced.
 func (a *Addresses) Replace(text []byte) []byte {
+	for _, named := range a.inNames {
+		text = named.replace(text, strings.NewReplacer(".", named.separator, ":", named.separator).Replace(a.substitute(named.address)))
+	}
 	return replacePublic(text, func(address netip.Addr, _ string) string { return a.substitute(address) })
 }
 
@@ -65,17 +72,27 @@ func (a *Addresses) substitute(address netip.Addr) string {
 
 var hexDigit = lazyregexp.New(`[[:xdigit:]]`)
 
-// zeroAddresses overwrites the digits of each public IP address in text with zeros. It is for text that must keep its
-// length, as in a protobuf message.
-func zeroAddresses(text []byte) {
-	copy(text, replacePublic(text, func(_ netip.Addr, written string) string { return hexDigit().ReplaceAllString(written, "0") }))
+// zero overwrites the digits of each public IP address in text with zeros. It is for text that must keep its length, as in a
+// protobuf message. If a is nil, it does nothing.
+func (a *Addresses) zero(text []byte) {
+	if a == nil {
+		return
+	}
+	zeros := func(written string) string { return hexDigit().ReplaceAllString(written, "0") }
+	for _, named := range a.inNames {
+		copy(text, named.replace(text, zeros(named.written)))
+	}
+	copy(text, replacePublic(text, func(_ netip.Addr, written string) string { return zeros(written) }))
 }
 
 // replacePublic returns a copy of text in which each public IP address is replaced by the result of with.
 func replacePublic(text []byte, with func(address netip.Addr, written string) string) []byte {
 	text = dottedNumbers().ReplaceAllFunc(text, func(run []byte) []byte {
-		if address := parseV4(string(run)); isPublicAddress(address) {
-			return []byte(with(address, string(run)))
+		bus := string(dottedNumbers().FindSubmatch(run)[1])
+		written := string(run[len(bus):])
+		isUSBDevice := bus != "" && usbPorts().MatchString(written)
+		if address := parseV4(written); isPublicAddress(address) && !isUSBDevice {
+			return []byte(bus + with(address, written))
 		}
 		return run
 	})
@@ -122,17 +139,20 @@ func findV6(run []byte) (address netip.Addr, start, end int) {
 	return netip.Addr{}, 0, 0
 }
 
-// groupsOfV6 returns the groups of digits of the IPv6 addresses in text. It skips the ranges that no network uses, because
-// text such as a fingerprint can have the form of an address too.
-func groupsOfV6(text string) Words {
-	groups := Words{}
-	for _, run := range colonRun().FindAllString(text, -1) {
-		address, start, end := findV6([]byte(run))
+// replaceAroundV6 keeps the IPv6 addresses in text, and replaces each part before, between and after them by the result of change.
+// It skips the ranges that no network uses, because text such as a fingerprint can have the form of an address too.
+func replaceAroundV6(text string, change func(part string) string) string {
+	var result strings.Builder
+	done := 0
+	for _, run := range colonRun().FindAllStringIndex(text, -1) {
+		address, start, end := findV6([]byte(text[run[0]:run[1]]))
 		if globalV6.Contains(address) || address.IsPrivate() || address.IsLinkLocalUnicast() {
-			groups.Add(run[start:end])
+			start, end = run[0]+start, run[0]+end
+			result.WriteString(change(text[done:start]) + text[start:end])
+			done = end
 		}
 	}
-	return groups
+	return result.String() + change(text[done:])
 }
 
 // isPublicAddress reports whether an address can identify a machine on the internet.

@@ -91,20 +91,15 @@ func (m stateMask) maskMessage(field string, text []byte, public Words) {
 		}
 		return
 	}
-	hideAddresses := func(value []byte) {
-		if m.addresses != nil {
-			zeroAddresses(value)
-		}
-	}
 	if strings.EqualFold(field, "podList") {
 		kubepod.EachText(message, func(value []byte, content kubepod.Content) {
 			maskPodText(value, content)
-			hideAddresses(value)
+			m.addresses.zero(value)
 		})
 	} else {
 		maskResponse(message, public)
 		eachField(message, func(_ protowire.Number, entry []byte) {
-			eachField(entry, func(_ protowire.Number, value []byte) { hideAddresses(value) })
+			eachField(entry, func(_ protowire.Number, value []byte) { m.addresses.zero(value) })
 		})
 	}
 	base64.StdEncoding.Encode(text, message)

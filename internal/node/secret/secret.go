@@ -58,11 +58,15 @@ func newRedactor(public Words) redactor { return redactor{public, map[string]str
 var settingRun = lazyregexp.New(`(\\u[02]0..|\\x..|\\[^uU])|hugepages-|\\?[\pL\pN](?:[^\s"'\\:,=<>;{}\[\]]|\\u0026)*`)
 
 // redact masks text piece by piece, and keeps the quotes, brackets and other syntax between the pieces. A piece stays if each of
-// its words is in r.public, is one of the kubelet's own words, is a small amount, or is a group of an IPv6 address. Any other piece
-// becomes a placeholder such as REDACTED-1. r remembers the placeholders, so that equal pieces get the same one.
-func (r redactor) redact(text string) string {
-	groups := groupsOfV6(text) // an address must stay whole, or Addresses could not replace it
-	isPublic := func(word string) bool { return r.public.Has(word) || vocabulary().allows(word) || groups.Has(word) }
+// its words is in r.public, is one of the kubelet's own words, or is a small amount. Any other piece becomes a placeholder such as
+// REDACTED-1. r remembers the placeholders, so that equal pieces get the same one.
+//
+// An IPv6 address stays whole, even if its zone is masked. Otherwise Addresses could not replace it.
+func (r redactor) redact(text string) string { return replaceAroundV6(text, r.redactPieces) }
+
+// redactPieces is redact for text without IPv6 addresses.
+func (r redactor) redactPieces(text string) string {
+	isPublic := func(word string) bool { return r.public.Has(word) || vocabulary().allows(word) }
 	return settingRun().ReplaceAllStringFunc(text, func(run string) string {
 		if isEscapeSequence(run) || allWords(run, isPublic) {
 			return run

@@ -32,6 +32,9 @@ func StateFile(ctx context.Context, name string, blob []byte, addresses *Address
 	if bytes.Equal(masked, blob) {
 		return blob
 	}
+	if renewed, ok := withCutChecksum(masked, blob, options); ok {
+		return renewed
+	}
 	var result maskedState
 	if original := findOriginal(ctx, name, blob, verdict); original != nil {
 		result = mask.maskDamaged(sameLength, blob, original, options)
@@ -44,6 +47,35 @@ func StateFile(ctx context.Context, name string, blob []byte, addresses *Address
 		return result.text // the mask has covered the damage, so only the old checksums keep the file corrupt
 	}
 	return withNewChecksums
+}
+
+// cutChecksum matches the end of a file that is truncated within its last checksum. Its group is the digits that are left.
+var cutChecksum = lazyregexp.New(`[cC]hecksum":(\d+)$`)
+
+// withCutChecksum is for a state file blob that lacks only the end of its checksum, so that ckpt can complete it. It returns masked,
+// the masked form of blob, with as many digits of its own checksum. ok is false for any other file.
+func withCutChecksum(masked, blob []byte, options kubelet.Options) (result []byte, ok bool) {
+	match := cutChecksum().FindSubmatch(blob)
+	if match == nil {
+		return nil, false
+	}
+	digits := string(match[1])
+	checksumsOf := func(cut []byte) []kubelet.Checksum {
+		return kubelet.Judge(slices.Concat(cut, []byte("}")), options).Checksums
+	}
+	before, after := checksumsOf(blob), checksumsOf(masked)
+	for i := range min(len(before), len(after)) {
+		missing, matches := strings.CutPrefix(fmt.Sprint(before[i].Computed), digits)
+		if !matches {
+			continue
+		}
+		newDigits := fmt.Sprint(after[i].Computed)
+		if missing != "" {
+			newDigits = newDigits[:min(len(digits), len(newDigits)-1)]
+		}
+		return slices.Concat(bytes.TrimSuffix(masked, match[1]), []byte(newDigits)), true
+	}
+	return nil, false
 }
 
 // maskedState is a masked state file whose checksums have yet to be replaced.
@@ -242,7 +274,8 @@ func (m stateMask) maskPieces(text []byte) {
 	for _, p := range pieces {
 		if p.messageField != "" {
 			m.maskMessage(p.messageField, p.text, public)
-		} else {
+		} else if p.kept < len(p.text) {
+			m.addresses.zero(p.text) // masking only some of its groups would leave the rest of an address readable
 			m.overwrite(p.text[p.kept:], isPublic)
 		}
 	}
