@@ -15,8 +15,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
 )
 
-// After its versions, a State2 file can have members for the old program, the release that had no
-// State yet. They are either an export, which that program reads, or guards, which make it fail.
+// After its versions, a State2 file can have members for the old program. They are either an export, which that program reads, or
+// guards, which make it fail.
 
 // exportMember is the name of the JSON member that stores an [Export].
 const exportMember = "exported"
@@ -25,7 +25,7 @@ const exportMember = "exported"
 // typed list accepts both elements.
 const guardValue = `["moved by a newer release",0]`
 
-// An Export describes the JSON members that a file has for the old program, the release that had no State yet.
+// An Export describes the JSON members that a file has for the old program.
 type Export struct {
 	Members  []string          `json:"members"`  // their names, sorted
 	Checksum checksum.Checksum `json:"checksum"` // covers a compact JSON object with only these members
@@ -34,8 +34,8 @@ type Export struct {
 }
 
 // EncodeWithExport returns the State2 file of docs, which are given newest first, in a form that also survives a rollback to the
-// old program (the release that had no State yet). oldFile is the JSON object that the old program would have written. Its members
-// are added to the file, so that the old program can still read them.
+// old program. oldFile is the JSON object that the old program would have written. Its members are added to the file, so that the
+// old program can still read them.
 //
 // A further member, "exported", has the names of those members and their checksum. EncodeWithExport fails if one of the names is
 // also needed by the State. The name "checksum" is allowed: the State then leaves out its own member of that name.
@@ -79,8 +79,8 @@ func appendMembers(text, compactObject []byte) []byte {
 }
 
 // EncodeWithGuards returns the State2 file of docs, which are given newest first, with guards against a rollback. names are the JSON
-// members that the program read before it used a checkpoint.State. Each gets a guard, a value that the old program cannot decode.
-// That program then refuses the file instead of reading it as empty. Names that the State2 format needs for itself get no guard.
+// members that the old program reads. Each gets a guard, a value that the old program cannot decode. That program then refuses the
+// file instead of reading it as empty. Names that the State2 format needs for itself get no guard.
 func EncodeWithGuards(docs []chain.Document, names []string) []byte {
 	guards := object{}
 	for _, name := range names {
@@ -110,8 +110,8 @@ func (o object) canonical() []byte {
 // takeExport removes the export from members, and returns its description. If there is no valid export, it removes nothing and
 // returns nil.
 //
-// An export is a copy of the data for a version of the program from before it used a checkpoint.State. The JSON member "exported"
-// describes it: it has the names under which the copy is stored, and their checksum. That description is removed too.
+// An export is a copy of the data for the old program. The JSON member "exported" describes it: it has the names under which
+// the copy is stored, and their checksum. That description is removed too.
 func takeExport(members object) *Export {
 	var export Export
 	// An unrelated object named "exported" can decode without an error too, but it leaves Checksum at 0.
@@ -141,10 +141,7 @@ func salvageExport(text []byte) *Export {
 	return takeExport(membersOf(slices.Concat([]byte("{"), text[at:])))
 }
 
-// takeGuards removes the guards from members, and returns their names, sorted.
-//
-// A guard is a JSON member with the value guardValue. It stands where the calling program kept its data before it adopted
-// checkpoint.State. After a rollback, the old release cannot decode the guard, and fails instead of reading the file as empty.
+// takeGuards removes the guards from members, and returns their names, sorted. See [EncodeWithGuards].
 func takeGuards(members object) (names []string) {
 	for name, value := range members {
 		isList := bytes.HasPrefix(value, []byte("[")) // checked first, so that large objects need not be compacted
@@ -171,8 +168,8 @@ func exportPrecedesVersions(text []byte, f File) bool {
 	})
 }
 
-// rewrittenByOldProgram reports whether the old program (the release that had no State yet) has rewritten a file that has an
-// export for it. f is what was parsed from text. Such a file fails its checks, and must be told from a damaged one.
+// rewrittenByOldProgram reports whether the old program has rewritten a file that has an export for it. f is what was parsed from
+// text. Such a file fails its checks, and must be told from a damaged one.
 //
 // The sign is the order of the members. A State writes its versions before the member "exported". An old program that keeps
 // unknown members in a map writes them in sorted order, which puts "exported" before "v1". Damage does not reorder members.

@@ -17,7 +17,7 @@ import (
 //	{"checksum":1,"checksums":[1,2],"v1":{…},"v2":{…}}
 //
 // A file that is not recognized is imported as the old program's, which can lose data. So any one of these signs is enough:
-//   - an intact export, which is the set of members that a State adds for an older program
+//   - an intact export, which is the set of members that a State adds for the old program
 //   - a guard, if the versions are intact or the file has no members of another program
 //   - the header, which is the part before the first version
 //   - an intact version together with a list of checksums
@@ -32,7 +32,7 @@ func isState2(text []byte, badSyntax bool, f File) bool {
 	if groups := state2Start.FindSubmatch(text); groups != nil { // the text begins with a list of checksums
 		// The first group is the member "checksum". The second is the rest of the list and the start of a version's name.
 		hasSumMember, versionFollows := groups[1] != nil, groups[2] != nil
-		// A file with an export may lack the member "checksum", because the older program may use that name itself.
+		// A file with an export may lack the member "checksum", because the old program may use that name itself.
 		mayLackSumMember := f.Export != nil
 		hasWholeHeader := (hasSumMember || mayLackSumMember) && versionFollows
 		// Valid JSON needs the whole header, since it may be another program's file that merely begins with "checksums".

@@ -108,7 +108,7 @@ func (e envelope) versions() (latest, stale []Version) {
 }
 
 // seal computes the SHA-256 that e.Seal must equal if the envelope of a State1 file is undamaged. It covers the envelope's own
-// fields. For the data of each version, and for the members of an older program (Legacy), it covers only their stored digests.
+// fields. For the data of each version, and for the members of the old program (Legacy), it covers only their stored digests.
 func (e envelope) seal() string {
 	text := fmt.Appendf(nil, "ckpt/1\n%s\n%s\n", e.Name, e.Boot)
 	for _, v := range e.Versions {

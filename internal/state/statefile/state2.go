@@ -33,8 +33,7 @@ func parseState2(text []byte, members object, selfChecked []string) File {
 		}
 	}
 	if file.Export != nil && rewrittenByOldProgram(text, file) {
-		// The program was rolled back to a release that has no State, and that release has rewritten the file. It has updated
-		// only its own members, so the versions may be out of date.
+		// The old program has updated only its own members, so the versions may be out of date.
 		file.Format = State2
 		return File{Format: Foreign, Others: file.Export.Members, Superseded: &file}
 	}
@@ -56,9 +55,9 @@ func parseState2(text []byte, members object, selfChecked []string) File {
 	return file
 }
 
-// splitMembers sorts the members of a State2 file into versions, members for the old program (the release that had no State yet),
-// and others. It deletes those for the old program from the map. It verifies each version against the checksums of the file. A
-// version that selfChecked names is also intact if the checksum within its own JSON matches.
+// splitMembers sorts the members of a State2 file into versions, members for the old program, and others. It deletes those for
+// the old program from the map. It verifies each version against the checksums of the file. A version that selfChecked names is
+// also intact if the checksum within its own JSON matches.
 func splitMembers(members object, selfChecked []string) File {
 	export := takeExport(members)
 	guards := takeGuards(members)

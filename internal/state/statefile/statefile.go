@@ -1,5 +1,8 @@
 // Package statefile reads and writes the file of a checkpoint.State, and verifies its checksums.
 // That needs no Go type of the value. docs/state.md describes the formats.
+//
+// The "old program" is a release of the same program from before it used a checkpoint.State. It reads and writes the file after a
+// rollback.
 package statefile
 
 import (
@@ -23,9 +26,6 @@ const (
 )
 
 // A File is the result of [Parse]: the parts that were found in a file, and the damage to them.
-//
-// The "old program" is a release of the same program from before it used a checkpoint.State. It reads the file after a
-// rollback.
 type File struct {
 	Format   Format
 	Versions []Version // the versions of the last write, including damaged ones
