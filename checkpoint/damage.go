@@ -22,7 +22,7 @@ func (s *State[T]) decodeDamaged(f statefile.File) (r reading[T], err error) {
 	}
 	best, hasVersion := s.bestVersion(f)
 	if hasVersion && isNewest(best) {
-		return s.decodeDocument(f, best)
+		return s.decodeUnlessOutdated(f, best)
 	}
 
 	// The newest version is lost. An older release may have written the file, so rebuild each version that can have been the newest.
@@ -44,7 +44,7 @@ func (s *State[T]) decodeDamaged(f statefile.File) (r reading[T], err error) {
 	}
 	for _, doc := range rebuilt {
 		if f.Confirms(doc) && isNewest(doc) {
-			r, err = s.decodeDocument(f, doc)
+			r, err = s.decodeUnlessOutdated(f, doc)
 			return r.afterFallingBack(nil), err
 		}
 	}
@@ -66,8 +66,17 @@ func (s *State[T]) decodeDamaged(f statefile.File) (r reading[T], err error) {
 	return r, unconfirmedError(f, "the export", unconfirmed)
 }
 
-// bestVersion returns the newest version that this program knows, and whose JSON in a damaged file is proved by a checksum.
+// bestVersion returns the newest of provedVersions.
 func (s *State[T]) bestVersion(f statefile.File) (doc chain.Document, ok bool) {
+	if proved := s.provedVersions(f); len(proved) > 0 {
+		return proved[0], true
+	}
+	return doc, false
+}
+
+// provedVersions returns the versions that this program knows, and whose JSON in a damaged file is proved by a checksum. The newest
+// comes first.
+func (s *State[T]) provedVersions(f statefile.File) (proved []chain.Document) {
 	links := s.version.Links()
 	found := make([][]byte, len(links))
 	for i, link := range links {
@@ -75,20 +84,19 @@ func (s *State[T]) bestVersion(f statefile.File) (doc chain.Document, ok bool) {
 	}
 	for i, link := range links {
 		if found[i] != nil {
-			return chain.Document{Version: link.Name, JSON: found[i]}, true
+			proved = append(proved, chain.Document{Version: link.Name, JSON: found[i]})
+			continue
 		}
 		// A checksum within a version is a proof too. But it does not cover the name, which damage can turn into another version's.
 		version := f.Version(link.Name)
-		doc = chain.Document{Version: link.Name, JSON: version.JSON}
+		doc := chain.Document{Version: link.Name, JSON: version.JSON}
 		isRenamed := slices.ContainsFunc(found, func(other []byte) bool { return bytes.Equal(other, doc.JSON) })
-		if link.Checksummed && version.Intact && !isRenamed {
-			return doc, true
-		}
-		if link.Sealed && f.AlmostHasChecksum(doc) && link.Verify(doc.JSON) == nil {
-			return doc, true
+		isChecksummed := link.Checksummed && version.Intact && !isRenamed
+		if isChecksummed || (link.Sealed && f.AlmostHasChecksum(doc) && link.Verify(doc.JSON) == nil) {
+			proved = append(proved, doc)
 		}
 	}
-	return chain.Document{}, false
+	return proved
 }
 
 var errNoExport = errors.New("the file has no intact export")

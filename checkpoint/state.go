@@ -61,9 +61,8 @@ type Options[T any] struct {
 	// Update fails if a member has the name of a version that the State writes. Leave that member out if the old program can read the
 	// State's version instead. Otherwise, give the version another name before any State has written it.
 	//
-	// Some old programs keep the members that they do not know, in their original order. A file that such a program has changed still
-	// looks like the State's own, so the State mistakes the changes for damage. It continues with the value from before the rollback,
-	// and reports an event. The changes remain only in the copy that the next Update makes.
+	// Some old programs keep the members that they do not know, in their original order. The State cannot tell the changes of such a
+	// program from damage, so it fails with ErrDamaged. If only one byte has changed, the State takes that for damage and repairs it.
 	//
 	// If Import is set and Export is not, the State adds members that the old program cannot decode. After a rollback, the old
 	// program then fails instead of starting with an empty state. This is not always possible; see

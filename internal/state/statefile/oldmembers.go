@@ -12,7 +12,6 @@ import (
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/state/chain"
-	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
 )
 
 // After its versions, a State2 file can have members for the old program. They are either an export, which that program reads, or
@@ -44,9 +43,8 @@ func EncodeWithExport(docs []chain.Document, oldFile []byte) ([]byte, error) {
 	if members == nil {
 		return nil, errors.New("the result is not a JSON object")
 	}
-	names := sorted.Keys(members)
 	withSumMember := true
-	for _, name := range names {
+	for _, name := range sorted.Keys(members) {
 		folded := strings.ToLower(name) // as encoding/json matches names
 		switch {
 		case slices.ContainsFunc(docs, func(d chain.Document) bool { return d.Version == folded }):
@@ -58,13 +56,14 @@ func EncodeWithExport(docs []chain.Document, oldFile []byte) ([]byte, error) {
 			return nil, fmt.Errorf("the member name %q is reserved for the State", name)
 		}
 	}
+	return encodeState2(docs, withSumMember, encodeExport(members)), nil
+}
+
+// encodeExport returns the text of the member "exported" and of the members that it describes, each with a comma before it.
+func encodeExport(members object) []byte {
 	oldObject := members.canonical()
-	export, err := json.Marshal(Export{Members: names, Checksum: checksum.New(oldObject)})
-	if err != nil {
-		return nil, err
-	}
-	tail := fmt.Appendf(nil, `,"%s":%s`, exportMember, export)
-	return encodeState2(docs, withSumMember, appendMembers(tail, oldObject)), nil
+	export, _ := json.Marshal(Export{Members: sorted.Keys(members), Checksum: checksum.New(oldObject)}) // strings and a number cannot fail
+	return appendMembers(fmt.Appendf(nil, `,"%s":%s`, exportMember, export), oldObject)
 }
 
 // appendMembers appends a comma and the members of the compact JSON object to text, without the object's braces. It appends
@@ -154,10 +153,7 @@ func takeGuards(members object) (names []string) {
 	return names
 }
 
-var (
-	nextIsVersion = regexp.MustCompile(`^\s*,\s*"(v[1-9]|.[1-9]"|v."|..(alpha|beta)\d)`) // one byte of the name may be damaged
-	exportStart   = regexp.MustCompile(`"` + exportMember + `":\s*\{\s*"members":`)
-)
+var exportStart = regexp.MustCompile(`"` + exportMember + `":\s*\{\s*"members":`)
 
 // exportPrecedesVersions is like rewrittenByOldProgram, for a text that is not valid JSON. f has the versions that were salvaged.
 func exportPrecedesVersions(text []byte, f File) bool {
@@ -171,22 +167,50 @@ func exportPrecedesVersions(text []byte, f File) bool {
 // rewrittenByOldProgram reports whether the old program has rewritten a file that has an export for it. f is what was parsed from
 // text. Such a file fails its checks, and must be told from a damaged one.
 //
-// The sign is the order of the members. A State writes its versions before the member "exported". An old program that keeps
-// unknown members in a map writes them in sorted order, which puts "exported" before "v1". Damage does not reorder members.
+// The sign is the order of the members. A State writes its versions between the members "checksums" and "exported". An old program
+// that keeps unknown members in a map sorts them, which moves the versions to the end. Damage does not reorder members.
 func rewrittenByOldProgram(text []byte, f File) bool {
 	untouched := f.Export.Intact && !f.Damaged && len(f.Others) == 0
 	if untouched || len(f.Versions) == 0 {
 		return false
 	}
-	exportOffset, _ := roundtrip.MemberSpan(text, exportMember)
-	// Damage to the names in "exported" can make an exported member look like a version. The real versions then still follow the
-	// list of checksums.
-	if _, listEnd := roundtrip.MemberSpan(text, sumsMember); listEnd < exportOffset && nextIsVersion.Match(text[listEnd:]) {
+	previous := nameBefore(text, exportMember)
+	return sumsMember <= previous && previous < exportMember
+}
+
+// nameBefore returns the name of the member that precedes the named one in a JSON object, or "" if there is none.
+func nameBefore(text []byte, name string) (previous string) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	_, _ = decoder.Token() // the opening brace
+	for {
+		token, _ := decoder.Token()
+		current, isName := token.(string)
+		if !isName || decoder.Decode(new(json.RawMessage)) != nil {
+			return ""
+		}
+		if current == name {
+			return previous
+		}
+		previous = current
+	}
+}
+
+// OldMembers returns a JSON object with the exported members and f.Others, which the old program may have added. f.Export must not be
+// nil.
+func (f File) OldMembers() []byte {
+	members, all := membersOf(f.Export.Object), membersOf(f.text)
+	for _, name := range f.Others {
+		members[name] = all[name]
+	}
+	return members.canonical()
+}
+
+// AlmostExports reports whether the file ends with the export of oldFile, in which one byte may be damaged.
+func (f File) AlmostExports(oldFile []byte) bool {
+	members := membersOf(oldFile)
+	if members == nil {
 		return false
 	}
-	const most = 16 // this bounds the work, because each search may read the whole text
-	return !slices.ContainsFunc(f.Versions[:min(most, len(f.Versions))], func(v Version) bool {
-		versionOffset, _ := roundtrip.MemberSpan(text, v.Name)
-		return versionOffset < exportOffset
-	})
+	end := string(encodeExport(members)) + "}"
+	return len(end) <= len(f.text) && differsInOneByteAtMost(f.text[len(f.text)-len(end):], end)
 }

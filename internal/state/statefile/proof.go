@@ -64,8 +64,11 @@ func (f File) Confirms(doc chain.Document) bool {
 	if f.hasChecksum(doc) {
 		return true
 	}
-	isText := func(value []byte) bool { return bytes.Equal(value, doc.JSON) }
-	return f.AlmostHasChecksum(doc) && slices.ContainsFunc(f.valuesNamedLike(doc.Version), isText)
+	return f.AlmostHasChecksum(doc) && f.hasText(doc)
+}
+
+func (f File) hasText(doc chain.Document) bool {
+	return slices.ContainsFunc(f.valuesNamedLike(doc.Version), func(value []byte) bool { return bytes.Equal(value, doc.JSON) })
 }
 
 func (f File) hasChecksum(doc chain.Document) bool {
@@ -86,6 +89,23 @@ func (f File) MayHaveHad(newer string, doc chain.Document) bool {
 	if f.Format == State1 { // the seal covers the list of versions
 		return f.Version(newer).Name != ""
 	}
+	// A State writes at most two versions. If the second checksum belongs to a version that is still there, none is missing.
+	isSecond := func(v Version) bool { return f.listsSecond(chain.Document{Version: v.Name, JSON: v.JSON}) }
+	if f.listsSecond(doc) || slices.ContainsFunc(f.Versions, isSecond) {
+		return false
+	}
+	// Deleted bytes can leave a header that looks as if it had never had another checksum. So look for the version itself.
+	rest := f.text
+	if _, afterDoc, found := bytes.Cut(f.text, doc.JSON); found {
+		rest = afterDoc
+	}
+	if bytes.Contains(rest, []byte(`"`+newer+`":`)) {
+		return true
+	}
+	// The damage that has hit doc may have removed the newer version too. Only an intact header rules that out.
+	if !f.hasText(doc) {
+		return !bytes.Contains(f.header, fmt.Appendf(nil, `[%d],"%s":`, sumOf(doc), doc.Version))
+	}
 	// Overwritten bytes move nothing. If doc begins where the only version of a file does, the list has no room for another checksum.
 	for _, withSumMember := range []bool{true, false} {
 		start := len(encodeState2([]chain.Document{doc}, withSumMember, nil)) - len(doc.JSON) - len("}")
@@ -93,15 +113,24 @@ func (f File) MayHaveHad(newer string, doc chain.Document) bool {
 			return false
 		}
 	}
-	// The last checksum in the list is that of the newest version. If it belongs to a version that is still there, none is missing.
-	isLast := func(d chain.Document) bool {
-		end := fmt.Sprint(sumOf(d)) + endOfList
-		return containsAlmost(f.header, "["+end) || containsAlmost(f.header, ","+end)
-	}
-	return !isLast(doc) && !slices.ContainsFunc(f.Versions, func(v Version) bool {
-		other := chain.Document{Version: v.Name, JSON: v.JSON}
-		return f.hasChecksum(other) && isLast(other)
-	})
+	// The last checksum in the list is that of the newest version.
+	end := fmt.Sprint(sumOf(doc)) + endOfList
+	return !containsAlmost(f.header, "["+end) && !containsAlmost(f.header, ","+end)
+}
+
+// listsSecond reports whether the checksum of doc is the second in the list of checksums.
+func (f File) listsSecond(doc chain.Document) bool {
+	return bytes.Contains(f.header, fmt.Appendf(nil, ",%d]", sumOf(doc)))
+}
+
+// leadingSum matches the member "checksum" at the start of a header. Its groups are the number and the rest of the header.
+var leadingSum = regexp.MustCompile(`(?s)^\{"` + sumMember + `":(\d+)(.*)`)
+
+// MayHaveReplaced reports whether the old program may have replaced older, which the State wrote beside newest. That program updates
+// the member "checksum", but not its copy in the list of checksums.
+func (f File) MayHaveReplaced(older, newest chain.Document) bool {
+	groups := leadingSum.FindSubmatch(f.header)
+	return groups != nil && f.listsSecond(newest) && !containsAlmost(groups[2], string(groups[1])) && !f.hasText(older)
 }
 
 // endOfList follows the last checksum in the header of a State2 file.

@@ -44,6 +44,11 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("%s is found, but not confirmed", found)
 		}
 		damaged.MayHaveHad("v3", docs[0])
+		damaged.MayHaveReplaced(docs[0], docs[0])
+		damaged.AlmostExports(text)
+		if damaged.Export != nil && !json.Valid(damaged.OldMembers()) {
+			t.Errorf("the old program's members are %s", damaged.OldMembers())
+		}
 		if file := Parse(text); file.Format != Foreign && file.Check() == nil && (len(file.Intact()) == 0 || !json.Valid(text)) {
 			t.Errorf("intact: %q, fault: %v", file.Intact(), file.Fault)
 		}
