@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"reflect"
 	"slices"
@@ -172,6 +173,86 @@ func TestDamageNeverHidesALoss(t *testing.T) {
 	}
 }
 
+// No run of bytes that is deleted or overwritten makes Load return another value.
+func TestDamagedRunsHideNoLoss(t *testing.T) {
+	plain := devicesAfter(gpusV1)
+	for name, c := range map[string]struct {
+		options deviceOptions
+		step    int
+	}{
+		"two versions":                 {deviceOptions{Version: plain}, 1},
+		"Checksummed":                  {deviceOptions{Version: plain.Checksummed()}, 4},
+		"Export beside an old version": {exporting(plain, "gpus", false), 4},
+		"Export with checksum and v1":  {exporting(migrate.First[devices]("v2"), "v1", true), 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			file := fileOf(t, withNICs, c.options)
+			want, _, err := loadText(t, file, c.options)
+			must(t, err)
+			for _, damaged := range damagedRuns(file, effort.Every(c.step)) {
+				got, told, err := loadText(t, damaged, c.options)
+				// If only the exported members are left, the file is like one that the old program wrote.
+				isOldFile := slices.Contains(told.kinds(), checkpoint.Imported) && !bytes.Contains(damaged, []byte(`"exported"`))
+				if err == nil && !isOldFile && !reflect.DeepEqual(got, want) {
+					t.Fatalf("%q: got %v, want %v or an error", damaged, got, want)
+				}
+			}
+		})
+	}
+}
+
+// damagedRuns returns copies of a file in which one run of bytes is deleted, zeroed, or overwritten with spaces.
+func damagedRuns(file []byte, step int) (files [][]byte) {
+	for from := 0; from < len(file); from += step {
+		for to := from + 1; to <= len(file); to += step {
+			for _, filler := range [][]byte{nil, {0}, {' '}} {
+				files = append(files, slices.Concat(file[:from], bytes.Repeat(filler, to-from), file[to:]))
+			}
+		}
+	}
+	return files
+}
+
+// After a deletion, the end of a list in the value can look like the end of the list of checksums. The export then confirms v1.
+func TestDeletionFromTheHeaderIntoTheNewestVersion(t *testing.T) {
+	type lists = map[string][]int
+	up := func(int) (lists, error) { return lists{}, nil }
+	o := checkpoint.Options[lists]{
+		Version: migrate.Next(migrate.First[int]("v1"), "v2", up, func(lists) int { return 0 }),
+		Import:  func([]byte) (lists, error) { return lists{}, nil },
+		Export:  func(lists) ([]byte, error) { return []byte(`{"n":0}`), nil },
+	}
+	file := fileOf(t, lists{"a": {1}, "b": {2}, "vf": {3}}, o)
+	secondSum := bytes.LastIndexByte(file[:bytes.IndexByte(file, ']')], ',')
+	for _, next := range []string{`],"b"`, `],"vf"`, `,"v2"`, `,"exported"`} {
+		damaged := slices.Concat(file[:secondSum], file[bytes.Index(file, []byte(next)):])
+		if got, _, err := loadText(t, damaged, o); !errors.Is(err, checkpoint.ErrDamaged) {
+			t.Errorf("%s: got %v and the error %v, want ErrDamaged", damaged, got, err)
+		}
+	}
+}
+
+// The previous release reads its own version, and its Update repairs the file. Only what the newest version added is lost.
+func TestPreviousReleaseRepairsTheNewestVersion(t *testing.T) {
+	o := deviceOptions{Version: devicesAfter(gpusV1)}
+	file := fileOf(t, withNICs, o)
+	start, end := bytes.Index(file, []byte(`"v2":`)), len(file)-len("}")
+	for _, newest := range append(changedBytes(file[start:end]), nil, make([]byte, end-start)) {
+		damaged, disk := slices.Concat(file[:start], newest, file[end:]), afero.NewMemMapFs()
+		must(t, afero.WriteFile(disk, dir+"/claims", damaged, 0o600))
+		previous, err := openOn(disk, checkpoint.Options[gpus]{})
+		must(t, err)
+		if err := previous.Update(t.Context(), func(*gpus) error { return nil }); err != nil {
+			t.Fatalf("%q: the previous release fails: %v", damaged, err)
+		}
+		got, told, err := loadText(t, fileOn(t, disk), o)
+		if err != nil || !maps.Equal(got.GPUs, withNICs.GPUs) || len(got.NICs) > 0 || len(told) > 0 {
+			t.Errorf("%q: got %v, %v and the error %v, want only the GPU", damaged, got, told, err)
+		}
+	}
+}
+
 // The file has only an older version, and nothing shows that there was a newer one.
 func TestDamageAfterAnUpgradeFromOneVersion(t *testing.T) {
 	file := fileOf(t, gpus{GPUs: onlyGPUs.GPUs}, checkpoint.Options[gpus]{})
@@ -272,7 +353,8 @@ func TestFallingBack(t *testing.T) {
 
 		lossy := damage(withNICs)
 		_, err := update(lossy)
-		want := "only " + intact + ` is intact, and it cannot confirm the data in "v2.NICs, v2.Resets"; if you have an up-to-date backup`
+		want := "only " + intact + ` is intact, and it cannot confirm the data in "v2.NICs, v2.Resets"; if you have an up-to-date backup ` +
+			"of the file, restore it; a copy named claims.old-NUMBER is not one, because it lacks all later changes"
 		if !errors.Is(err, checkpoint.ErrDamaged) || !strings.Contains(err.Error(), want) || !bytes.Equal(fileOn(t, disk), lossy) {
 			t.Errorf("got %v, want an unchanged file and ErrDamaged with %q", err, want)
 		}

@@ -60,12 +60,18 @@ var (
 	NoChecksum = Row{"checksum-missing", Error, "the stored checksum is 0 or absent, but the computed checksum is %d", Fix}
 	Mismatch   = Row{"checksum-mismatch", Error, "the stored checksum is %d, but the computed checksum is %d",
 		"the file was changed after the kubelet wrote it; " + Fix}
-	StateCorrupt   = Row{"state-corrupt", Error, "%v", "the program that owns the file can continue with an intact version; if there is none, drain the node and move the file away"}
+	StateCorrupt   = Row{"state-corrupt", Error, "%v", stateAdvice}
 	LegacyMismatch = Row{"legacy-checksum-mismatch", Warning, "in the copy for older kubelets, the stored checksum is %d, but the computed checksum is %d",
 		legacy}
 	LegacyNoChecksum = Row{"legacy-checksum-mismatch", Warning, "the copy for older kubelets has no checksum", legacy}
 	HalvesDiffer     = Row{"halves-differ", Warning, "the copy for older kubelets differs from the copy for newer kubelets", legacy}
 )
+
+// stateAdvice starts with a condition, because only the program that owns a State can tell whether its value is still complete.
+const stateAdvice = "if the program that owns the file fails to load it, restore an up-to-date backup; " +
+	"a copy named FILE.old-NUMBER is not one, because it lacks all later changes; " +
+	"without a backup, run the program's previous release if its version is intact, which loses what the newest version added; " +
+	"otherwise drain the node, stop the remaining pods that use something in the file, and move the file away"
 
 // A checksum that does not match, in a file with a field that no known kubelet writes.
 var (

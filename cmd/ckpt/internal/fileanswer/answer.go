@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // File is the judgement of a file, with what else the command knows about it. Secrets in its explanations must be masked.
@@ -72,6 +73,9 @@ type Answer struct {
 	NextIsGeneral bool
 }
 
+// stateCopy matches the name of a copy that a checkpoint.State has made before it changed its file.
+var stateCopy = lazyregexp.New(`\.old-[0-9a-f]{8}$`)
+
 // Answer says in words whether the file is good, what is wrong with it, and what to do. q has the user's options.
 func (f *File) Answer(q Question) Answer {
 	b := builder{File: f, Question: q, readers: ReadersOf(f.Verdict.Kubelets)}
@@ -89,6 +93,9 @@ func (f *File) Answer(q Question) Answer {
 		b.describeForeign()
 	default:
 		b.describeStateFile()
+	}
+	if b.answer.Valid && stateCopy().MatchString(f.Name) {
+		b.addNote("this is an old copy that lacks all later changes, so restoring it can lose data")
 	}
 	if len(b.answer.Fix) == 0 && b.canBeFixedHere() {
 		b.advise(b.fixHere())
