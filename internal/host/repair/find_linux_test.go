@@ -155,6 +155,18 @@ func TestLastErrorLeavesOutLaterMessages(t *testing.T) {
 	}
 }
 
+func TestLastErrorQuotesNoManifest(t *testing.T) {
+	const (
+		lease    = `E0102 x] "no lease"` + "\n"
+		manifest = `E0102 x] "Could not process manifest file" err="Object 'Kind' is missing in '{\"args\":[\"walnut\"]}'" path="/m/a.yaml"`
+	)
+	for log, want := range map[string]string{lease + manifest: strings.TrimSpace(lease), manifest: ""} {
+		if got := lastError(log); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 // A dry run only prepares the job, and has to show this obstacle too.
 func TestPrepareFindsAnImmutableFile(t *testing.T) {
 	j := newFakeNode(t, Stopped, "bad").job()

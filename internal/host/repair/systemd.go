@@ -12,6 +12,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -216,6 +217,11 @@ var (
 // the fatal one.
 func lastError(log string) string {
 	lines := strings.Split(strings.TrimSpace(log), "\n")
+	// The error about a static pod's manifest never stops a kubelet, and can quote the manifest's secrets.
+	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.Contains(line, message.ManifestRefused) })
+	if len(lines) == 0 {
+		return ""
+	}
 	for _, pattern := range []*regexp.Regexp{fatalLine, errorLine, unitLine} {
 		for i, line := range slices.Backward(lines) {
 			if pattern.MatchString(line) {

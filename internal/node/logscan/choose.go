@@ -15,6 +15,9 @@ import (
 // ended with it.
 func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match) {
 	all = slices.DeleteFunc(all, r.isAccidental)
+	if i := slices.IndexFunc(all, isAboutManifest); i >= 0 { // any other match would be in the manifest that the error quotes
+		return all[i : i+1]
+	}
 	all = slices.DeleteFunc(all, r.isOfOtherManager)
 	all = withoutWordsOfDrivers(all)
 	slices.SortStableFunc(all, mostInformativeFirst)

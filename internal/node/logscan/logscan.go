@@ -214,7 +214,7 @@ func (s *scanner) addMessage(r *record, m match, who speaker) {
 	// Other programs print a Common message too, and a line that was pasted alone may not show who wrote it.
 	f.Unattributed = m.entry.Rank == message.Common && who != kubelet && r.isPastedAlone(m)
 	pod := ""
-	if isAboutKubelet := m.effect == message.Stops || m.effect == message.Ignores; !isAboutKubelet {
+	if isAboutKubelet := m.effect == message.Stops || m.effect == message.Ignores; !isAboutKubelet && !isAboutManifest(m) {
 		pod = s.podOf(r)
 	}
 	// The device manager also allocates when the kubelet creates a container whose devices it does not know. The pod then waits.

@@ -23,6 +23,9 @@ const (
 // read turns m, a known message that was matched in the record, into a finding with the message's values and a
 // quotation. The finding is vague if it lacks the cause or any value.
 func (r *record) read(m match) Finding {
+	if isAboutManifest(m) {
+		return r.readRefusedManifest(m)
+	}
 	f := Finding{Entry: m.entry, Effect: m.effect, Values: message.Values{}}
 	quote, lacksValue := r.readValues(m, f.Values)
 	f.Quote = oneLine(quote)

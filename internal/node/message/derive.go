@@ -210,3 +210,11 @@ func formatAmount(resource string, n uint64) string {
 	}
 	return strconv.FormatUint(n, 10)
 }
+
+// deriveManifest adds the value "manifest", which names the refused file if the message has its path.
+func deriveManifest(v Values) {
+	v["manifest"] = "the manifest of a static pod"
+	if v["path"] != "" {
+		v["manifest"] = "the static pod manifest " + v["path"]
+	}
+}

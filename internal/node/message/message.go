@@ -92,6 +92,7 @@ const (
 	Ignores Effect = "ignores" // the kubelet starts without something that it was given
 	Rejects Effect = "rejects" // the kubelet does not admit a pod
 	Blocks  Effect = "blocks"  // a pod cannot start or end until its claim or device is dealt with
+	Skips   Effect = "skips"   // the kubelet refuses the manifest of a static pod, and so does not run that pod
 	// MayReject replaces Rejects where a log does not show whether a pod was denied, or only its resize.
 	MayReject Effect = "may-reject"
 	// Harmless messages look like faults, and healthy kubelets print them.
@@ -129,7 +130,7 @@ var (
 // topic, and the last resort for the command is ckpt verify.
 func Topics() []Topic {
 	topics := []Topic{damagedFile, changedMachine, otherRelease, changedConfig, wrongConfig, wrongFlag, ignoredInput,
-		rejectedPod, uncheckedRejection, unscheduledPod, waitingPod, harmless}
+		rejectedPod, uncheckedRejection, refusedManifest, unscheduledPod, waitingPod, harmless}
 	for i, topic := range topics {
 		var entries []Entry // a copy, so that the package's variables stay as they are
 		for _, entry := range topic.Entries {

@@ -22,7 +22,7 @@ var wrapper = regexp.MustCompile(`^(could not restore state from checkpoint|fail
 var (
 	plainTopics = []string{
 		changedMachine.Title, changedConfig.Title, wrongConfig.Title, wrongFlag.Title, rejectedPod.Title, uncheckedRejection.Title,
-		unscheduledPod.Title, waitingPod.Title,
+		refusedManifest.Title, unscheduledPod.Title, waitingPod.Title,
 	}
 	crypticEntries = []string{
 		"memory-amounts-changed", "hugepage-size-gone", "reserved-memory-inexact", "topology-affinity", "status-topology-affinity",

@@ -181,6 +181,18 @@ var rejectedWithoutDetail = []Entry{{
 	Next:  describe, Rank: Wrapper,
 }}
 
+// ManifestRefused is what a kubelet logs before the error about a manifest. That error can quote any part of the manifest.
+const ManifestRefused = "Could not process manifest file"
+
+var refusedManifest = Topic{Title: "A static pod's manifest is refused", Effect: Skips, Next: "correct {path}",
+	Codes: codes(finding.ManifestInvalid), Entries: []Entry{{
+		ID:     "manifest-refused",
+		Texts:  []Text{ManifestRefused + " {error}"},
+		Says:   "the kubelet refused {manifest}: {error}",
+		Cause:  "the kubelet does not run a static pod whose manifest it refuses; possibly the file was edited, or a newer kubelet is stricter",
+		Derive: deriveManifest,
+	}}}
+
 var unscheduledPod = Topic{Title: "A pod is not scheduled", Effect: Blocks, Next: fitsPod, Entries: []Entry{{
 	ID:     "insufficient-resource",
 	Texts:  []Text{"nodes are available: {} Insufficient {resource} {list}"},

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -114,7 +115,7 @@ func messageObjectOf(f *logscan.Finding, o Options) messageObject {
 		Host: f.Newest.Host, Cut: f.Cut, Resolved: f.Resolved}
 	m.Answer = answerSentence(f, values)
 	if !f.Resolved {
-		m.Next = nextCommand(f)
+		m.Next = nextCommand(f, values)
 	}
 	for _, row := range f.Entry.Codes {
 		m.Codes = append(m.Codes, row.Code)
@@ -155,7 +156,10 @@ func (o Options) maskText(text string, known ...string) string {
 func (o Options) maskValues(f *logscan.Finding) message.Values {
 	values := maps.Clone(f.Values)
 	for name, value := range values {
-		if name == message.FreeText || !secret.IsValue(value) {
+		switch {
+		case name == message.FreeText && f.Effect == message.Skips && !o.ShowSecrets:
+			values[name] = secret.ManifestError(value)
+		case name == message.FreeText || !secret.IsValue(value):
 			values[name] = o.maskText(value, f.Pods...)
 		}
 	}
@@ -215,8 +219,9 @@ func listPods(f *logscan.Finding) string {
 }
 
 // nextCommand returns the command to run next for a log message. If the command is about a pod, it names the last pod
-// of the message, or has the placeholder POD. The names of pods need no shell quotes.
-func nextCommand(f *logscan.Finding) string {
+// of the message, or has the placeholder POD. The names of pods need no shell quotes. values are those of the message,
+// after masking.
+func nextCommand(f *logscan.Finding, values message.Values) string {
 	podArguments := "POD"
 	if len(f.Pods) > 0 {
 		name, namespaceFlag := lastPodForKubectl(f)
@@ -225,7 +230,7 @@ func nextCommand(f *logscan.Finding) string {
 	if f.Effect == message.MayReject {
 		return "kubectl get pod " + podArguments + "    # shows Running if only a resize was deferred"
 	}
-	return f.Entry.Next.Fill(message.Values{"pod": podArguments})
+	return f.Entry.Next.Fill(message.Values{"pod": podArguments, "path": cmp.Or(values["path"], "the manifest")})
 }
 
 // lastPodForKubectl returns the name of the last pod of a log message, and " -n NAMESPACE" if the log gives that pod's
@@ -304,7 +309,7 @@ func (f File) writeKnownMessage(p *page.Page, found *logscan.Finding, m messageO
 		page.Row{Label: "next", Text: next},
 		page.Row{Label: "then", Text: commandToDeleteRejectedPods(found)},
 		page.Row{Label: "log", Text: m.Text},
-		f.seenRow(found), noteIf(m.Cut, truncatedNote), maskNote(m.Text))
+		f.seenRow(found), noteIf(m.Cut, truncatedNote), maskNote(m.Text+errorText))
 }
 
 // ckptCommand matches "sudo ckpt" and the name of the subcommand, at the start of a suggested command.

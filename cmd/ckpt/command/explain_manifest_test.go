@@ -1,0 +1,68 @@
+package command
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestExplainRefusedManifest(t *testing.T) {
+	const (
+		path   = "/etc/kubernetes/manifests/db.yaml"
+		hidden = "walnut" // a password that looks like any word
+		// The manifest has a known message, and text that looks like the fields of a log.
+		manifest = `{"spec":{"containers":[{"args":["unknown flag: --walnut","a\" path=\"/walnut\" pod=\"a/walnut\"","walnut"]}]}}`
+	)
+	notAPod := func(reason string) string {
+		return path + ": couldn't parse as pod(" + reason + "), please check config file"
+	}
+	forms := map[string]func(err string) string{
+		"klog": func(err string) string {
+			return fmt.Sprintf(`%s"Could not process manifest file" err=%q path=%q`, logHeader, err, path)
+		},
+		"JSON": func(err string) string {
+			return fmt.Sprintf(`{"ts":1772528400000.1,"caller":"config/file.go:187","msg":"Could not process manifest file","path":%q,"err":%q}`, path, err)
+		},
+		"several lines": func(err string) string {
+			return fmt.Sprintf("%s\"Could not process manifest file\" err=<\n\t%s\n > path=%q", logHeader, err, path)
+		},
+	}
+	for err, reason := range map[string]string{
+		"static pods may not reference secrets (via secret volumes)":           "static pods may not reference secrets (via secret volumes)",
+		"invalid pod: name is needed for the pod":                              "name is needed for the pod",
+		`invalid pod: [spec.volumes[0].name: Invalid value: "walnut": no]`:     "spec.volumes[0].name: Invalid value: ********]",
+		`invalid pod: [spec.a: Required value, spec.b: Not found: {"walnut"}]`: "[spec.a: Required value, spec.b: Not found: ********]",
+		`unknown volume type for volume  "walnut"`:                             "unknown volume type for volume",
+
+		notAPod("Object 'Kind' is missing in '" + manifest + "'"):                                   "Object 'Kind' is missing",
+		notAPod("Object 'apiVersion' is missing in '" + strings.Repeat(manifest, 100) + "'"):        "Object 'apiVersion' is missing",
+		notAPod(`invalid pod: &core.ConfigMap{Data:map[string]string{"a":"walnut"}}`):               "invalid pod: ********",
+		notAPod(`yaml: invalid map key: map[interface {}]interface {}{"walnut":interface {}(nil)}`): "invalid map key",
+		notAPod("yaml: unknown anchor 'walnut' referenced"):                                         "unknown anchor",
+		notAPod("yaml: line 9: mapping values are not allowed in this context"):                     "line 9: mapping values are not allowed",
+		notAPod(`parsing time "walnut" as "2006-01-02T15:04:05Z07:00"`):                             "parsing time",
+		notAPod(`no kind "Pod" is registered for version "apps/v1" in scheme "scheme.go:30"`):       `"Pod" is registered for version "apps/v1"`,
+
+		notAPod("json: cannot unmarshal number into Go struct field EnvVar.spec.containers.env.value of type string"): "env.value of type string",
+	} {
+		for name, form := range forms {
+			line := form(err) + "\n"
+			code, out := runWithInput(line, "explain", "-", "--root", t.TempDir())
+			if code != exitBad || !strings.Contains(out, "manifest "+path+".") || !strings.Contains(out, reason) || strings.Contains(out, "kubectl") {
+				t.Errorf("%s: exit code %d, want 1 with the file and %q:\n%s", name, code, reason, out)
+			}
+			for _, text := range []string{line, line[:len(line)*9/10], line[:len(line)*3/4]} {
+				_, asText := runWithInput(text, "explain", "-", "--root", t.TempDir())
+				_, asJSON := runWithInput(text, "explain", "-", "--root", t.TempDir(), "-o", "json")
+				if strings.Contains(asText+asJSON, hidden) {
+					t.Errorf("%s: the manifest is quoted:\n%s%s", name, asText, asJSON)
+				}
+			}
+		}
+	}
+	line := forms["klog"](`invalid pod: [spec.volumes[0].name: Not found: "walnut"]`)
+	_, out := runWithInput(line, "explain", "-", "--root", t.TempDir(), "--show-secrets", "-o", "json")
+	if !strings.Contains(out, hidden) || !strings.Contains(out, `"manifest-invalid"`) {
+		t.Errorf("with --show-secrets, want the value and the finding's code:\n%s", out)
+	}
+}
