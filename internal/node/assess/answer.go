@@ -40,6 +40,8 @@ type Answer struct {
 	Start   startup.Result
 	Outcome Outcome
 	Stops   bool // the kubelet does not start
+	// ByChance is set with Stops if only some starts fail, because the kubelet checks a file in random order.
+	ByChance bool
 	// Basis is the evidence that the kubelet starts. It is empty if the kubelet does not start, or if that is unknown.
 	Basis Basis
 	// Problems make the outcome bad. Some show only once others are solved.
@@ -74,6 +76,7 @@ func AnswerFor(s *Scenario) Answer {
 		a.advice = solveFor(ch)
 		a.Outcome, a.Stops = Bad, a.advice.stops
 		a.Problems, a.Actions, a.Simulated = a.advice.problems, a.advice.actions, a.advice.simulated
+		a.ByChance = a.Stops && ch.mayStartByChance()
 		a.Start = ch.withDoubtOfCrash(a.Start)
 		for _, warning := range a.advice.routineRisks {
 			a.found = withRoutineRisk(a.found, warning)

@@ -74,7 +74,7 @@ func (a *Answer) simulateNewPod(pod *admission.Pod, podArgument string) Fit {
 	}
 	switch {
 	case a.Stops:
-		return unknownFit("the kubelet will not start", advise.onProblems())
+		return unknownFit("the kubelet "+NotStarting(a.ByChance), advise.onProblems())
 	case hasBadFile:
 		return unknownFit("the state files do not show what is free", advise.onProblems())
 	case a.Gap != nil && a.Gap.Part != gap.Admission && a.Gap.Part != gap.Devices: // a doubt about the running pods does not block the simulation

@@ -25,7 +25,7 @@ func (an answerer) noteOnOtherFailure(a *Answer) string {
 	check := "check the whole node: " + an.command.verify()
 	for _, p := range decisiveProblems(wholeNode.problems()) {
 		if p.Stops {
-			return "the kubelet will not start, because " + wholeNode.describe(p).headline + "; " + check
+			return "the kubelet " + NotStarting(wholeNode.mayStartByChance()) + ", because " + wholeNode.describe(p).headline + "; " + check
 		}
 	}
 	if an.Node.Kubelet.Outage.IsFailure() && !an.Planned {

@@ -133,13 +133,21 @@ func (an answerer) unknownSentence(g *gap.Gap, basis Basis) string {
 func (an answerer) badSentence(a *Answer, basis Basis, reason string) string {
 	switch {
 	case a.Stops:
-		return " will not start" + an.withSettings() + ": " + reason + "."
+		return " " + NotStarting(a.ByChance) + an.withSettings() + ": " + reason + "."
 	case a.isStoppedByOtherProblem():
-		return " will not start" + an.withSettings() + ", and " + an.File + " also puts pods at risk."
+		return " " + NotStarting(an.mayStartByChance()) + an.withSettings() + ", and " + an.File + " also puts pods at risk."
 	case a.Start.Undecided != "": // Undecided says why the simulation cannot tell whether the kubelet starts
 		return " may " + an.startVerb() + an.withSettings() + ", but " + reason + "."
 	}
 	return an.startPhrase(basis) + ", but " + reason + "."
+}
+
+// NotStarting returns the words for a kubelet whose start fails. byChance is set if only some of its starts fail.
+func NotStarting(byChance bool) string {
+	if byChance {
+		return "may not start"
+	}
+	return "will not start"
 }
 
 // startPhrase returns " will start" or " should start", followed by the --set changes. It is for a first line that

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -30,6 +31,15 @@ func (ch checker) amendedStart(start startup.Result) startup.Result {
 		start.Starts, start.Undecided, start.Stage = false, g.Err.Error(), startup.StageNodeAllocatable
 	}
 	return start
+}
+
+// mayStartByChance reports whether the kubelet accepts the memory file in only some orders, and nothing else stops it.
+func (ch checker) mayStartByChance() bool {
+	if !ch.Start.MaySucceed() {
+		return false
+	}
+	stopsInAnyOrder := func(p problem.Problem) bool { return p.Stops && p.File != startup.MemoryManagerState }
+	return !slices.ContainsFunc(decisiveProblems(newChecker(ch.wholeNode()).problems()), stopsInAnyOrder)
 }
 
 // amendedStartWithoutSettings is like amendedStart, for a start that was simulated without the changes of --set.

@@ -49,7 +49,7 @@ func (r *Result) InOneLine() string {
 		}
 	}
 	if r.Main.Stops {
-		return "the kubelet will not start: " + strings.Join(clauses, "; ")
+		return "the kubelet " + NotStarting(r.Main.ByChance) + ": " + strings.Join(clauses, "; ")
 	}
 	return strings.Join(clauses, "; ")
 }

@@ -1,6 +1,8 @@
 package startup
 
 import (
+	"slices"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -144,6 +146,9 @@ type Result struct {
 	CPUWritten    bool `json:"-"`
 	MemoryWritten bool `json:"-"`
 }
+
+// MaySucceed reports whether a start that is Random succeeds in some orders.
+func (r *Result) MaySucceed() bool { return slices.Contains(r.Possible, "") }
 
 // Checked reports whether the simulated start skipped none of the checks in the stage that reads a state file. It is
 // also true if no stage reads the file.

@@ -35,6 +35,7 @@ type releaseAnswer struct {
 	noteRows       int      // how many of the last Rows are notes
 	group          int      // equal for releases whose answers are printed as one
 	podListCommand string   // the command that repeats the check with a list of pods
+	stopsByChance  bool     // Stops is set, but only some starts fail
 	startIsUnknown bool     // it is not known whether the kubelet starts
 
 	onlyDevicesAreUnknown bool // the answer would be good, if the devices of all pods could be checked
@@ -75,6 +76,7 @@ func toldOf(a *assess.Answer) releaseAnswer {
 		fullSentence:          a.SentenceWithReasons,
 		onlyDevicesAreUnknown: a.OnlyDevicesAreUnknown(),
 		podListCommand:        a.WithSpecs,
+		stopsByChance:         a.ByChance,
 		startIsUnknown:        a.Start.Undecided != "",
 	}
 }

@@ -28,6 +28,7 @@ type Nodes struct {
 	total             int    // the number of nodes
 	withoutSys        int    // the number of nodes for which only /sys is missing
 	nextWithoutSys    string // the next step for those nodes
+	stoppingByChance  int    // the number of nodes in notStarting on which only some starts fail
 	withoutStateFiles int    // the number of good nodes without state files
 	skippedRelease    string // the note for the nodes whose next release ckpt does not know
 	podListMismatches int    // the number of nodes that do not match the list of pods
@@ -138,6 +139,9 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 		n.unknown[row.problem] = append(n.unknown[row.problem], row)
 	case told.Stops:
 		n.notStarting = append(n.notStarting, row)
+		if told.stopsByChance {
+			n.stoppingByChance++
+		}
 	default:
 		n.podsAtRisk = append(n.podsAtRisk, row)
 	}
@@ -377,9 +381,12 @@ func (n *Nodes) goodNodes(unknown int) int {
 // unknown is the number of nodes that could not be checked, without the copies that only lack /sys.
 func (n *Nodes) mainSentence(unknown int, wholeInputRead bool) string {
 	good := n.goodNodes(unknown) + len(n.warned) // the kubelet of a node with warnings starts too
+	stopping := len(n.notStarting) - n.stoppingByChance
 	switch {
+	case stopping > 0 && n.stoppingByChance > 0:
+		return fmt.Sprintf("%d of %d kubelets will not start, and %d more may not", stopping, n.total, n.stoppingByChance)
 	case len(n.notStarting) > 0:
-		return fmt.Sprintf("%d of %d kubelets will not start", len(n.notStarting), n.total)
+		return fmt.Sprintf("%d of %d kubelets %s", len(n.notStarting), n.total, assess.NotStarting(stopping == 0))
 	case good > 0 && good < n.total: // the other kubelets may start too, so a count of those that start would be too low
 		return fmt.Sprintf("%d of %d nodes passed the check", n.goodNodes(unknown), n.total)
 	case good > 0 && n.onlySimulated:

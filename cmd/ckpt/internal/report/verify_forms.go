@@ -201,7 +201,7 @@ func (a *NodeAnswer) startPredicate(told releaseAnswer) string {
 	case told.Outcome == assess.Unknown && !told.onlyDevicesAreUnknown:
 		return " cannot be judged"
 	case told.Stops:
-		return " will not start"
+		return " " + assess.NotStarting(told.stopsByChance)
 	case told.startIsUnknown:
 		return " may start"
 	case a.result.Main.Basis == assess.BySimulation: // no running kubelet confirms it
