@@ -100,12 +100,10 @@ type owner struct {
 }
 
 // seemsPodLevel reports whether a pod that is known to be Guaranteed has pod-level resources, so that its containers
-// need no assignments of their own size. Kubelets up to 1.35 do not record such resources. There the only sign is that
-// the containers' own requests and limits would not make the pod Guaranteed.
+// need no assignments of their own size.
 func (rec Recorded) seemsPodLevel(uid string) bool {
-	r := rec.Allocated[uid]
 	hasPodCPUs := rec.CPU != nil && rec.CPU.PodEntries[uid] != ""
-	return r.PodLevelResources != nil || hasPodCPUs || !IsGuaranteed(r)
+	return hasPodCPUs || showsPodLevel(rec.Allocated[uid])
 }
 
 // exclusiveCPUs returns the CPUs that cpu_manager_state assigns to a container, or an empty set if it has no entry.

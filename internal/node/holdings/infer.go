@@ -20,8 +20,9 @@ type Inferred struct {
 	// that cannot be assigned exclusively.
 	CPUs, Reserved cpuset.CPUSet
 
-	sharedSets []cpuset.CPUSet // the distinct cpusets of the containers that run in the shared pool
-	unassigned cpuset.CPUSet   // the CPUs that no container has exclusively
+	podLevelCPUs bool            // as in Setup
+	sharedSets   []cpuset.CPUSet // the distinct cpusets of the containers that run in the shared pool
+	unassigned   cpuset.CPUSet   // the CPUs that no container has exclusively
 }
 
 // Assignment is the exclusive CPUs and the memory blocks of one container.
@@ -56,6 +57,7 @@ type Setup struct {
 	// CPUs and Reserved are as in Inferred. They are strings, so that a Setup can be a map key.
 	CPUs, Reserved string
 	WholePods      bool                    // the managers assign CPUs and memory to a pod as a whole if it has pod-level resources
+	PodLevelCPUs   bool                    // a pod with pod-level resources can have exclusive CPUs
 	HugePages      bool                    // the machine has hugepages
 	Allocated      *kubelet.AllocatedState // the content of allocated_pods_state; nil unless that file is intact
 }
@@ -76,7 +78,7 @@ func Infer(o *Observed, setup Setup) *Inferred {
 // running containers first, then ended ones, and then hugepages. Where an assignment cannot be derived, it records the
 // reason as an ambiguity.
 func (s Setup) infer(o *Observed) *Inferred {
-	inf := &Inferred{CPUs: cpulist.Set(s.CPUs), Reserved: cpulist.Set(s.Reserved)}
+	inf := &Inferred{CPUs: cpulist.Set(s.CPUs), Reserved: cpulist.Set(s.Reserved), podLevelCPUs: s.PodLevelCPUs}
 	inf.unassigned = inf.CPUs
 	admitted := map[string]kubelet.PodResources{}
 	if s.Allocated != nil {
@@ -93,7 +95,7 @@ func (s Setup) infer(o *Observed) *Inferred {
 		return o.MayBeChanging() && o.IsJustStarting(ctr.Created)
 	}
 	inf.findSharedSets(pods, o.Shared)
-	inf.addRunning(pods, isStartingOrLeaving)
+	inf.addRunning(pods, admitted, isStartingOrLeaving)
 	inf.addEnded(pods, admitted)
 	if s.HugePages {
 		inf.addHugePages(pods, admitted)

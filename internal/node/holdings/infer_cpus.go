@@ -39,11 +39,12 @@ func (inf *Inferred) isAssignable(cpus cpuset.CPUSet, asked int) bool {
 }
 
 // addRunning adds an assignment for each running container of the Guaranteed pods, with its memory and the exclusive CPUs
-// that its cgroup shows. inFlux tells whether a kubelet may be starting or removing a container.
+// that its cgroup shows. admitted is the content of allocated_pods_state. inFlux tells whether a kubelet may be starting or
+// removing a container.
 //
 // If a cpuset may be either exclusive or the shared pool, the container gets an ambiguity about its CPUs, and an assignment
 // with only its memory. Containers that claim the same CPU get an ambiguity about both, and no assignment.
-func (inf *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr running.Container) bool) {
+func (inf *Inferred) addRunning(pods []running.Pod, admitted map[string]kubelet.PodResources, inFlux func(string, running.Container) bool) {
 	unassignable := map[int]running.Container{} // by index in inf.Assignments
 	owners := map[int]Assignment{}              // by CPU
 	for _, pod := range pods {
@@ -59,7 +60,7 @@ func (inf *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr 
 			a.InFlux = inFlux(pod.UID, ctr)
 			switch {
 			case ctr.Asked == 0: // it requests no whole CPUs, so it runs in the shared pool
-			case !inf.isAssignable(ctr.CPUs, ctr.Asked):
+			case !inf.isAssignable(ctr.CPUs, ctr.Asked), inf.seemsSkippedForPodLevel(ctr, admitted[pod.UID]):
 				indexOnceAppended := len(inf.Assignments)
 				unassignable[indexOnceAppended] = ctr
 			case inf.mayBeStrictSharedPool(ctr):
@@ -85,9 +86,22 @@ func (inf *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr 
 // That can happen only with strict-cpu-reservation. Without that option the shared pool includes the reserved CPUs, so
 // it never looks like an exclusive assignment.
 func (inf *Inferred) mayBeStrictSharedPool(ctr running.Container) bool {
-	isStrict := !inf.Reserved.IsSubsetOf(inf.CPUs) // inf.CPUs is the shared pool of a node without pods
-	isProvenExclusive := ctr.NoQuota               // a kubelet removes the CPU quota of a container with exclusive CPUs
-	return isStrict && !isProvenExclusive && inf.isKnownSharedSet(ctr.CPUs)
+	isProvenExclusive := ctr.NoQuota // a kubelet removes the CPU quota of a container with exclusive CPUs
+	return inf.isStrict() && !isProvenExclusive && inf.isKnownSharedSet(ctr.CPUs)
+}
+
+// isStrict reports whether strict-cpu-reservation keeps the reserved CPUs out of the shared pool.
+func (inf *Inferred) isStrict() bool { return !inf.Reserved.IsSubsetOf(inf.CPUs) }
+
+// seemsSkippedForPodLevel reports whether a container's cpuset may be a strict shared pool, because the static policy
+// skips the container for its pod's pod-level resources. admitted is the pod's entry in allocated_pods_state.
+//
+// Such a container can seem to request whole CPUs even if it has no request, because it gets the CPU shares of its pod.
+func (inf *Inferred) seemsSkippedForPodLevel(ctr running.Container, admitted kubelet.PodResources) bool {
+	own, isListed := admitted.ContainerResources[ctr.Name]
+	qualifies := inf.podLevelCPUs && (!isListed || FirstNonGuaranteedResource(own) == "")
+	poolIsElsewhere := len(inf.sharedSets) > 0 && !inf.isKnownSharedSet(ctr.CPUs)
+	return inf.isStrict() && showsPodLevel(admitted) && !qualifies && !ctr.NoQuota && !poolIsElsewhere
 }
 
 // claimCPUs records a as the owner of each of its CPUs. If a CPU has an owner already, both containers get an ambiguity.
@@ -113,7 +127,7 @@ func (inf *Inferred) isWhollyAmbiguous(a Assignment) bool {
 const mayBePoolFormat = "runs on CPUs %s, which may be its exclusive CPUs or the shared pool"
 
 // resolveUnassignable handles a running container that requests whole CPUs, but has a cpuset that no kubelet would
-// assign to it now, because the size is wrong or a CPU is reserved or offline. There are three outcomes:
+// assign to it now. The size is wrong, a CPU is reserved or offline, or the policy skips the container. There are three outcomes:
 //   - The CPUs are still exclusively the container's, for example after a change of the reservation. They are stored in a.
 //   - The CPUs are the shared pool, perhaps an outdated one, for example because the CPU manager skipped the pod.
 //     Nothing is recorded.
@@ -169,11 +183,12 @@ func (inf *Inferred) runsInSharedPool(ctr running.Container) bool {
 }
 
 // mayBeUnseenSharedPool reports whether a container's cpuset may be the shared pool, when no other container shows
-// where that pool is. The sign is that it includes all reserved CPUs.
+// where that pool is. The sign is that it includes all reserved CPUs. With strict-cpu-reservation, it includes none.
 func (inf *Inferred) mayBeUnseenSharedPool(ctr running.Container) bool {
 	hasAllReserved := !inf.Reserved.IsEmpty() && inf.Reserved.IsSubsetOf(ctr.CPUs)
 	isProvenExclusive := ctr.NoQuota // a kubelet removes the CPU quota of a container with exclusive CPUs
-	return hasAllReserved && len(inf.sharedSets) == 0 && !isProvenExclusive
+	mayBeStrictPool := inf.isStrict() && ctr.CPUs.IsSubsetOf(inf.unassigned)
+	return (hasAllReserved || mayBeStrictPool) && len(inf.sharedSets) == 0 && !isProvenExclusive
 }
 
 // addCPUAmbiguity records why the CPUs of the container of an assignment are unknown. The formatted text continues the
@@ -261,7 +276,7 @@ func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted
 	if runtimeHasRecord := ctr.Memory != nil; !runtimeHasRecord { // only the container's name is known
 		return inf.inferEndedWithoutRecord(a, admitted, podCPUs)
 	}
-	wasExclusive := ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(inf.Reserved).IsEmpty()
+	wasExclusive := ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(inf.Reserved).IsEmpty() && !inf.seemsSkippedForPodLevel(ctr, admitted)
 	mayHaveAssignment := ctr.Asked > 0 && !ctr.CPUs.IsEmpty() && !inf.CPUs.IsEmpty()
 	if wasExclusive {
 		a.CPUs = ctr.CPUs

@@ -24,6 +24,13 @@ func IsGuaranteed(r kubelet.PodResources) bool {
 	return true
 }
 
+// showsPodLevel reports whether the recorded resources of a pod that is known to be Guaranteed show that it has pod-level
+// resources. Kubelets up to 1.35 do not record such resources. There the only sign is that the containers' own requests and
+// limits would not make the pod Guaranteed.
+func showsPodLevel(r kubelet.PodResources) bool {
+	return r.PodLevelResources != nil || !IsGuaranteed(r)
+}
+
 // FirstNonGuaranteedResource returns the first resource that keeps requirements out of the QoS class Guaranteed, or "".
 func FirstNonGuaranteedResource(r kubelet.Requirements) kubelet.ResourceName {
 	for _, name := range []kubelet.ResourceName{"cpu", "memory"} {

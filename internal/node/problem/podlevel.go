@@ -73,6 +73,20 @@ func (f *finder) dependsOnPodLevel(pod *inventory.Pod, containerName string) boo
 	return pod.PodLevel != nil || guaranteedOnlyAtPodLevel || f.ranInSharedPool(container.Observed)
 }
 
+// mayShareForPodLevel reports whether CPUs that look like a container's assignment are the shared pool of state, and the
+// container may belong there because its pod has pod-level resources. Kubelets up to 1.35 do not record such resources.
+func (f *finder) mayShareForPodLevel(state *kubelet.CPUState, c startup.Assignment) bool {
+	if !c.CPUs.Equals(cpulist.Set(state.DefaultCPUSet)) || state.Entries[c.Pod][c.Container] != "" {
+		return false
+	}
+	settings, pod := f.input.Settings(), f.input.Inventory().Pod(c.Pod)
+	isRecorded := pod.Spec != nil || (pod.IsAllocated() && settings.GateOn(startup.GatePodLevelResize))
+	mayHavePodLevel := pod.PodLevel != nil || (!isRecorded && settings.GateOn(startup.GatePodLevel))
+	container := pod.Container(c.Container) // nil for a debug container
+	isProvenExclusive := container != nil && container.Observed.NoQuota
+	return mayHavePodLevel && !isProvenExclusive
+}
+
 // ranInSharedPool reports whether the static policy has put a container into the shared pool. The
 // policy's name in cpu_manager_state cannot show that, because ckpt fix changes the name before any kubelet has used it.
 func (f *finder) ranInSharedPool(c running.Container) bool {

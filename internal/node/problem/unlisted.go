@@ -208,7 +208,9 @@ func (f *finder) podsMissingCPUs(state *kubelet.CPUState) (pods []startup.Holder
 	// better evidence than the files, and are checked even if there is no suspect.
 	needsContainers := len(suspects) > 0 || f.input.Running.OverridesFiles()
 	if needsContainers && f.canInferAssignments() {
-		hasUnlistedCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(state, c) }
+		hasUnlistedCPUs := func(c startup.Assignment) bool {
+			return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(state, c) && !f.mayShareForPodLevel(state, c)
+		}
 		pods = f.runningPodsWith(hasUnlistedCPUs)
 		for _, doubt := range f.input.InferAssignments().Ambiguities {
 			_, isSuspect := suspects[doubt.Pod]

@@ -28,11 +28,12 @@ func (in *Input) InferAssignments() *holdings.Inferred {
 		return nil
 	}
 	return holdings.Infer(in.Running, holdings.Setup{
-		CPUs:      started.CPU.DefaultCPUSet,
-		Reserved:  started.ReservedCPUs,
-		WholePods: in.Settings().AssignsToPods(),
-		HugePages: in.HasHugePages(),
-		Allocated: in.IntactAllocatedState(),
+		CPUs:         started.CPU.DefaultCPUSet,
+		Reserved:     started.ReservedCPUs,
+		WholePods:    in.Settings().AssignsToPods(),
+		PodLevelCPUs: in.Settings().GateOn(kubelet.GatePodLevelResourceManagers),
+		HugePages:    in.HasHugePages(),
+		Allocated:    in.IntactAllocatedState(),
 	})
 }
 
