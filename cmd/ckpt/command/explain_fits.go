@@ -37,6 +37,10 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, paths []string) error {
 	if err != nil {
 		return err
 	}
+	newest := result.Answers[len(result.Answers)-1].Release
+	if err := pod.CheckKnownTo(newest); err != nil {
+		return fmt.Errorf("--fits: %w", err)
+	}
 	if err := result.Snapshot.DeviceNodesErr; err != nil {
 		printNote(cmd, "the kubelet could not be asked for its devices: "+err.Error())
 	}

@@ -17,6 +17,7 @@ const (
 	DeviceNodesUnknown                  // the running kubelet has not reported the NUMA nodes of free devices
 	PluginChooses                       // the result depends on which devices a plugin chooses
 	RequestsUnrecorded                  // the pod fits only if other pods request little enough
+	PodsMayHaveLeft                     // the pod fits only if other pods have left, and no cgroup shows whether they have
 	BreaksKubelet                       // the kubelet would crash or hang while it chooses the pod's CPUs
 )
 

@@ -50,9 +50,18 @@ type Placement struct {
 }
 
 // Fit says whether the running kubelet would admit a new pod, and where it would place it. The verdict is Unknown if it
-// depends on a device plugin's choice, or on requests that the node does not record.
+// depends on a device plugin's choice, on requests that the node does not record, or on pods that may have left.
 func (k *Kubelet) Fit(pod *Pod) Fit {
-	return k.fitInto(k.poolWithoutGonePods(), k.totalRequestBounds(), pod)
+	fit := k.fitInto(k.poolWithoutGonePods(), k.totalRequestBounds(), pod)
+	if fit.Verdict != Rejected || k.podsRun {
+		return fit
+	}
+	// The state files keep the entries of a pod that has left, and no cgroup shows which entries those are.
+	mayHaveLeft := func(r *resident) bool { return r.Presence != inventory.Exists }
+	if k.fitInto(k.poolWithout(mayHaveLeft), k.requestBoundsWithout(mayHaveLeft), pod).Verdict != Rejected {
+		return unknownFit(doubtError{PodsMayHaveLeft, "no cgroup shows whether the pods that are in its way are still on the node"})
+	}
+	return fit
 }
 
 // FitOnEmptyNode is like [Kubelet.Fit], but for the node after all its pods have left.

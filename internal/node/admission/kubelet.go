@@ -46,6 +46,7 @@ type Kubelet struct {
 	freeAtStart          pool              // what the state files assign to no pod
 	residents            []*resident       // sorted by UID
 	podsKnown            bool              // it is known which pods exist
+	podsRun              bool              // the cgroups show running pods
 	listsInitContainers  bool              // allocated_pods_state lists init containers like all others
 	releaseChanged       bool              // the start is an upgrade or a rollback
 	binaryReplaced       bool              // the binary has been replaced, so the release may have changed

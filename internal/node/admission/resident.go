@@ -68,6 +68,7 @@ func (k *Kubelet) readPods(in *startup.Input, held heldByPod) {
 	inv := in.Inventory()
 	// It is known which pods exist if the inventory has all of them, or if ckpt has the API server's full list for the node.
 	k.podsKnown = inv.Complete || in.Specs.Listed
+	k.podsRun = in.Running.HasRunningPods()
 	k.listsInitContainers = !inv.InitUnlisted
 	statusFileSizes := in.SizesInPodStatusFile()
 	startsAfresh := (k.staticCPUs && in.IsMissing(startup.CPUManagerState)) || (k.staticMemory && in.IsMissing(startup.MemoryManagerState))

@@ -202,10 +202,15 @@ func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
 
 // totalRequestBounds returns a lower and an upper bound for what all pods that may still exist request together.
 func (k *Kubelet) totalRequestBounds() bounds {
+	return k.requestBoundsWithout(func(r *resident) bool { return !r.MayExist() })
+}
+
+// requestBoundsWithout returns the least and the most that the pods request together. hasLeft selects the pods to leave out.
+func (k *Kubelet) requestBoundsWithout(hasLeft func(*resident) bool) bounds {
 	total := bounds{least: amounts{}, most: amounts{}}
 	for _, r := range k.residents {
 		// A static pod whose manifest is gone does not count, because the next kubelet stops it.
-		if r.MayExist() && !r.LacksManifest {
+		if !hasLeft(r) && !r.LacksManifest {
 			own := k.requestBounds(r)
 			total.least.add(own.least)
 			total.most.add(own.most)

@@ -79,6 +79,8 @@ func (f fitAdviser) onDoubt(doubt admission.Doubt) FitSteps {
 		return FitSteps{Next: "ckpt cannot predict the plugin's choice. To find out, create the pod on this node"}
 	case admission.RequestsUnrecorded:
 		return f.onUnrecordedRequests()
+	case admission.PodsMayHaveLeft:
+		return FitSteps{Next: f.askOnNode(), Note: "the kubelet must be running, and must have started its pods"}
 	case admission.BreaksKubelet:
 		return FitSteps{Next: "do not create this pod on this node. Ask again with another number of CPUs, or choose another node"}
 	}

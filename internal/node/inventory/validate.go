@@ -14,6 +14,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
+// knowsSwapAndPIDs are the releases in which a pod can have limits for swap and for process IDs.
+var knowsSwapAndPIDs = kubelet.Span{From: "1.38"}
+
 // toValidSpec converts a pod that no API server has validated. Beyond toSpec, it refuses the resources that an API server
 // refuses.
 func (o *podObject) toValidSpec() (*Spec, error) {
@@ -48,8 +51,23 @@ func withHugePageLimits(podLevel kubelet.Requirements, written kubelet.ResourceL
 // validateContainers returns an error for the first container whose resources are invalid.
 func (s *Spec) validateContainers() error {
 	for _, c := range s.Containers {
+		if _, limited := c.Resources.Limits["pids"]; limited {
+			return errors.New(`a container cannot have a limit for "pids"`)
+		}
 		if err := validate(c.Resources); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// CheckKnownTo returns an error if the pod has a limit that this release of Kubernetes does not know yet.
+func (s *Spec) CheckKnownTo(release string) error {
+	for _, r := range s.requirements() {
+		for _, name := range sorted.Keys(r.Limits) {
+			if hasOnlyLimit(name) && !knowsSwapAndPIDs.Has(release) {
+				return fmt.Errorf("a limit for %q needs Kubernetes %s or later", name, knowsSwapAndPIDs.From)
+			}
 		}
 	}
 	return nil
