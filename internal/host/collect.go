@@ -79,8 +79,10 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 	slices.Sort(collection.Masked)
 	recording.Rename(addresses.ReplaceString) // the node's name may contain an address, and is a part of the names of its static pods
 	r.facts.StaticPods.Invalid = slices.Clone(r.facts.StaticPods.Invalid)
-	for i := range r.facts.StaticPods.Invalid { // the reason may quote any part of the manifest
-		r.facts.StaticPods.Invalid[i].Why = "an archive leaves out the reason, which ckpt verify shows on the node"
+	for i, m := range r.facts.StaticPods.Invalid {
+		if m.Why != "" { // the reason may quote any part of the manifest
+			r.facts.StaticPods.Invalid[i].Why = "an archive leaves out the reason, which ckpt verify shows on the node"
+		}
 	}
 	metadata, err := manifest.Encode(manifest.Manifest{Masked: collection.Masked, Facts: r.facts, Index: recording.Index()})
 	if err != nil {

@@ -27,8 +27,11 @@ const maxStaticPods = 256
 
 // staticManifest is a file of the kubelet's staticPodPath.
 type staticManifest struct {
+	path    string
 	spec    *inventory.Spec
 	written time.Time
+	// references are the fields that refer to API objects.
+	references []string
 	// isRefused is set if other releases than the node's own refuse the file.
 	isRefused bool
 }
@@ -86,8 +89,9 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 		static.Dir = inventory.DirUnknown
 	}
 	if dirState == inventory.DirRead { // otherwise a file that was not read may have a valid manifest for the same pod
-		static.Invalid = r.matchInvalidFiles(manifests, uids, evidence)
+		static.Invalid = slices.Concat(r.matchReferences(manifests, uids, evidence), r.matchInvalidFiles(manifests, uids, evidence))
 	}
+	r.addUnreadManifests(&static, manifests, uids, evidence)
 	slices.SortFunc(static.Specs, func(a, b inventory.Spec) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Namespace, b.Namespace))
 	})
@@ -282,10 +286,40 @@ func (r staticPodReader) parseManifests(paths []string) (manifestFiles, inventor
 		}
 		name := node.Pod{Namespace: spec.Namespace, Name: spec.Name + "-" + r.snap.Name} // the kubelet appends the node's name
 		if isValidPodName(name) {
-			found.valid[name] = append(found.valid[name], staticManifest{spec, content.Written, refusing != nil})
+			found.valid[name] = append(found.valid[name], staticManifest{path: file, spec: spec, written: content.Written,
+				references: pod.References, isRefused: refusing != nil})
 		}
 	}
 	return found, dirState
+}
+
+// addUnreadManifests adds the manifests that no kubelet has read since their edit: to static.Invalid if they have a mistake, and
+// otherwise to static.Unread.
+func (r staticPodReader) addUnreadManifests(
+	static *inventory.StaticPods, manifests manifestFiles, uids map[node.Pod][]string, evidence inventory.Evidence,
+) {
+	if !r.snap.Live || r.snap.Kubelet.Running { // the times in a copy mean nothing, and a running kubelet reads each edit
+		return
+	}
+	started := lastStart(r.files)
+	for pod, copies := range manifests.valid {
+		for _, m := range copies {
+			candidates := uids[pod] // a running pod comes first
+			hasNewerPod := len(candidates) > 0 && !r.isNewerThanPod(m.written, candidates[0], evidence.Cgroups[candidates[0]])
+			if m.written.After(started) && !hasNewerPod {
+				static.Unread = append(static.Unread, secret.Path(m.path))
+			}
+		}
+	}
+	slices.Sort(static.Unread)
+	for _, file := range manifests.invalid {
+		_, isMistake := errors.AsType[inventory.MistakeError](file.err)
+		entry := file.entry()
+		isListed := slices.ContainsFunc(static.Invalid, func(m inventory.InvalidManifest) bool { return m.File == entry.File })
+		if isMistake && file.content.Written.After(started) && !isListed {
+			static.Invalid = append(static.Invalid, entry)
+		}
+	}
 }
 
 // isNewerThanPod reports whether a manifest was written after a container of the pod with this UID was created. observed is

@@ -7,6 +7,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
+	"unicode"
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -27,10 +29,10 @@ type invalidFile struct {
 	releases []string
 }
 
-// releasesRefusing returns the releases that refuse a static pod for its pod-level resources, and the reason of the oldest. It
-// tries all releases, because an archive must serve a question about any of them.
+// releasesRefusing returns the releases that refuse a static pod, and the reason of the oldest. It tries all releases,
+// because an archive must serve a question about any of them.
 func (r staticPodReader) releasesRefusing(pod *inventory.StaticPod) (releases []string, why error) {
-	if !pod.HasPodLevel {
+	if !pod.MayBeRefused() {
 		return nil, nil
 	}
 	for _, release := range startup.Releases() {
@@ -59,18 +61,29 @@ var (
 	commentLine = lazyregexp.New(`(?m)^[ \t]*#.*`)
 )
 
+// entry returns what the snapshot records of the file, apart from its pod.
+func (f invalidFile) entry() inventory.InvalidManifest {
+	return inventory.InvalidManifest{File: secret.Path(f.path), Why: secret.Text(f.err.Error()), Releases: f.releases}
+}
+
+// stem returns the file's name without its extension.
+func (f invalidFile) stem() string { return strings.TrimSuffix(path.Base(f.path), path.Ext(f.path)) }
+
 // podNames returns the names of the pods for which the file may be meant. isWiped is set if the file is named like a manifest,
 // but is empty or has only NUL bytes, as after a failed write.
 func (f invalidFile) podNames() (names map[string]bool, isWiped bool) {
-	extension := path.Ext(f.path)
-	isNamedLikeManifest := slices.Contains([]string{".yaml", ".yml", ".json", ".manifest"}, extension)
+	names = map[string]bool{f.stem(): true}
+	if mistake, ok := errors.AsType[inventory.MistakeError](f.err); ok && mistake.Pod != "" {
+		names[mistake.Pod] = true
+		return names, false
+	}
+	isNamedLikeManifest := slices.Contains([]string{".yaml", ".yml", ".json", ".manifest"}, path.Ext(f.path))
 	text := commentLine().ReplaceAll(f.content.Bytes, nil)
 	isCommentedOut := len(text) < len(f.content.Bytes) && len(bytes.Trim(text, "- \t\r\n")) == 0 // which stops the pod on purpose
 	isBinary := !isNamedLikeManifest && bytes.Contains(text, []byte{0})                          // such as an archive of manifests
 	if isCommentedOut || isBinary {
 		return nil, false
 	}
-	names = map[string]bool{strings.TrimSuffix(path.Base(f.path), extension): true}
 	for _, match := range nameField().FindAllSubmatch(text, -1) {
 		names[string(match[1])] = true
 	}
@@ -84,21 +97,27 @@ func (r staticPodReader) matchInvalidFiles(
 ) (all []inventory.InvalidManifest) {
 	byPod := map[string]inventory.InvalidManifest{}
 	for _, file := range manifests.invalid {
-		if r.hasOutlivedReading(file) {
-			continue
-		}
 		names, isWiped := file.podNames()
+		mistake, isMistake := errors.AsType[inventory.MistakeError](file.err)
+		hasBadName := isMistake && mistake.Pod == ""
+		entry := file.entry()
+		isRefusedByOwnKubelet := file.releases == nil || slices.Contains(file.releases, r.snap.Kubelet.Release)
+		entry.Outlived = isRefusedByOwnKubelet && r.hasStartedWith(file.content.Written)
 		for pod, candidates := range uids {
 			uid := candidates[0] // a running pod comes first
+			observed := evidence.Cgroups[uid]
 			hasValid := slices.ContainsFunc(manifests.valid[pod], func(m staticManifest) bool { return !m.isRefused || file.releases == nil })
-			lacksManifest := running.IsStaticUID(uid) && evidence.Cgroups[uid] != nil && !hasValid
-			_, hasMatch := byPod[uid]
-			// A file that was already empty when the pod was created cannot be its manifest.
-			mayBeWipedManifest := isWiped && !hasMatch && r.isNewerThanPod(file.content.Written, uid, evidence.Cgroups[uid])
-			isMeant := names[strings.TrimSuffix(pod.Name, "-"+r.snap.Name)] || mayBeWipedManifest
-			if lacksManifest && isMeant {
-				byPod[uid] = inventory.InvalidManifest{Pod: uid, File: secret.Path(file.path), Why: secret.Text(file.err.Error()),
-					Releases: file.releases}
+			earlier, hasMatch := byPod[uid]
+			if observed == nil || hasValid || (hasMatch && entry.Outlived && !earlier.Outlived) {
+				continue
+			}
+			name := strings.TrimSuffix(pod.Name, "-"+r.snap.Name)
+			isStatic := running.IsStaticUID(uid) || bytes.Contains(file.content.Bytes, []byte(uid)) // a manifest may set any UID
+			isMeant := names[name] || (hasBadName && hasOnlyContainers(observed, names)) ||
+				(isWiped && (!hasMatch || earlier.Outlived) && r.wasManifestOf(file, name, observed))
+			if isStatic && isMeant {
+				entry.Pod = uid
+				byPod[uid] = entry
 			}
 		}
 	}
@@ -108,14 +127,57 @@ func (r staticPodReader) matchInvalidFiles(
 	return all
 }
 
-// hasOutlivedReading reports whether the node's pods still run although a kubelet like the simulated one has started with this file.
-// That kubelet has then accepted the file, or none of the pods depends on it.
-func (r staticPodReader) hasOutlivedReading(file invalidFile) bool {
-	n := r.snap
-	if file.releases != nil && !slices.Contains(file.releases, n.Kubelet.Release) { // the node's own kubelet shows nothing about others
+// hasOnlyContainers reports whether the names of a pod's containers are known, and are all among names.
+func hasOnlyContainers(observed *running.Pod, names map[string]bool) bool {
+	known := slices.DeleteFunc(slices.Clone(observed.Containers), func(c running.Container) bool { return c.Name == "" })
+	return len(known) > 0 && !slices.ContainsFunc(known, func(c running.Container) bool { return !names[c.Name] })
+}
+
+// wasManifestOf reports whether a wiped file was the manifest of a running pod that has none now. name is the pod's name
+// without that of the node. The other explanation is that the manifest was moved away, and that the file is unrelated.
+func (r staticPodReader) wasManifestOf(wiped invalidFile, name string, observed *running.Pod) bool {
+	if !r.isNewerThanPod(wiped.content.Written, observed.UID, observed) { // it was already empty when the pod was created
 		return false
 	}
-	isOtherRelease := len(n.Releases) > 0 && n.Settings().Release != n.Kubelet.Release
-	isSameKubelet := n.Kubelet.Running && n.Since.Config == nil && !n.Since.Binary && !isOtherRelease
-	return isSameKubelet && !file.content.Written.After(lastStart(r.files))
+	noFileHasMoved := !r.isNewerThanPod(r.files.modTime(path.Dir(wiped.path)), observed.UID, observed)
+	return noFileHasMoved || hasOnlyWordsOf(wiped.stem(), name)
+}
+
+// hasOnlyWordsOf reports whether a file's name consists of words from a pod's name. Numbers and the word "pod" do not count,
+// so 10-apiserver-pod fits the pod kube-apiserver, but kube-vip does not.
+func hasOnlyWordsOf(file, pod string) bool {
+	wordsOf := func(name string) []string {
+		return strings.FieldsFunc(name, func(c rune) bool { return !unicode.IsLetter(c) })
+	}
+	words := slices.DeleteFunc(wordsOf(file), func(word string) bool { return word == "pod" })
+	return len(words) > 0 && !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(wordsOf(pod), word) })
+}
+
+// matchReferences returns a manifest of each static pod whose manifests all refer to API objects, sorted by path. It ignores the
+// feature gate that forbids this, because an archive must serve a question about any release and any setting.
+func (r staticPodReader) matchReferences(
+	manifests manifestFiles, uids map[node.Pod][]string, evidence inventory.Evidence,
+) (all []inventory.InvalidManifest) {
+	for pod, copies := range manifests.valid {
+		if slices.ContainsFunc(copies, func(m staticManifest) bool { return m.references == nil }) {
+			continue
+		}
+		m, runningUID := copies[0], ""
+		if candidates := uids[pod]; len(candidates) > 0 && evidence.Cgroups[candidates[0]] != nil {
+			runningUID = candidates[0]
+		}
+		// StartedAsConfigured is false if the caller has replaced the node's own feature gates.
+		isRefusedByOwnKubelet := r.snap.Kubelet.StartedAsConfigured && inventory.RefusesAPIReferences(r.snap.InstalledSettings())
+		all = append(all, inventory.InvalidManifest{Pod: runningUID, File: secret.Path(m.path), References: m.references,
+			Outlived: isRefusedByOwnKubelet && r.hasStartedWith(m.written)})
+	}
+	slices.SortFunc(all, func(a, b inventory.InvalidManifest) int { return strings.Compare(a.File, b.File) })
+	return all
+}
+
+// hasStartedWith reports whether a kubelet runs with the node's present binary and configuration, and has started after a
+// manifest was written.
+func (r staticPodReader) hasStartedWith(written time.Time) bool {
+	n := r.snap
+	return n.Kubelet.Running && n.Since.Config == nil && !n.Since.Binary && !written.After(lastStart(r.files))
 }

@@ -11,7 +11,8 @@ import (
 
 const (
 	etcdUID      = "0123456789abcdef0123456789abcdef"
-	etcdManifest = "kind: Pod\nmetadata: {name: etcd}\nspec: {containers: [{name: c, env: [{name: A, value: hunter2}], resources: {limits: {cpu: 2}}}]}"
+	etcdManifest = "apiVersion: v1\nkind: Pod\nmetadata: {name: etcd}\n" +
+		"spec: {containers: [{name: c, image: etcd, env: [{name: A, value: hunter2}], resources: {limits: {cpu: 2}}}]}"
 )
 
 var withStaticPod = layer{

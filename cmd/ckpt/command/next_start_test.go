@@ -23,8 +23,8 @@ const (
 
 func addManifest(n *fakenode.Node, name string, cpus int) {
 	n.Config["staticPodPath"] = "/" + manifestDir
-	n.Others[manifestDir+name+".yaml"] = fmt.Sprintf(
-		"kind: Pod\nmetadata: {name: %s}\nspec: {containers: [{name: app, resources: {limits: {cpu: %d, memory: 1Gi}}}]}", name, cpus)
+	n.Others[manifestDir+name+".yaml"] = fmt.Sprintf("apiVersion: v1\nkind: Pod\nmetadata: {name: %s}\n"+
+		"spec: {containers: [{name: app, image: app, resources: {limits: {cpu: %d, memory: 1Gi}}}]}", name, cpus)
 }
 
 // pinnedControlPlane has prod/cache-0 on CPUs 2-3 and a static API server on CPU 4, and no memory policy.

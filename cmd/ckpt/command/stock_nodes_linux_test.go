@@ -155,12 +155,13 @@ func TestWorkloadPartitioning(t *testing.T) {
 				delete(n.Files, fakenode.AllocatedFile)
 				delete(n.Files, fakenode.ActuatedFile)
 			}
-			containers := "{name: app, resources: " + tt.resources + "}"
+			containers := "{name: app, image: app, resources: " + tt.resources + "}"
 			if tt.second != "" {
-				containers += ", {name: second, resources: " + tt.second + "}"
+				containers += ", {name: second, image: app, resources: " + tt.second + "}"
 			}
 			n.Config["staticPodPath"] = "/" + manifestDir
-			n.Others[manifestDir+"api.yaml"] = "kind: Pod\nmetadata: {name: api, annotations: {" + tt.annotation + "}}\nspec: {containers: [" + containers + "]}"
+			n.Others[manifestDir+"api.yaml"] = "apiVersion: v1\nkind: Pod\nmetadata: {name: api, annotations: {" + tt.annotation + "}}\n" +
+				"spec: {containers: [" + containers + "]}"
 			if !tt.unmarked {
 				n.Others["etc/kubernetes/openshift-workload-pinning"] = "{}"
 				setSharedPool(n, "4-15")

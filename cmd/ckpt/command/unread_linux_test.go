@@ -53,7 +53,7 @@ func TestInvalidManifestOfARunningPod(t *testing.T) {
 	}{
 		"not YAML":          {api, valid + "\n\t{", exitBad, "api.yaml is invalid"},
 		"another kind":      {manifestDir + "10-control", strings.Replace(valid, "Pod", "Pud", 1), exitBad, "10-control is invalid"},
-		"empty":             {manifestDir + "control.yaml", "", exitBad, "control.yaml is invalid"},
+		"empty":             {api, "", exitBad, "api.yaml is invalid"},
 		"with a secret":     {api, valid + "\npassword: *hunter2\n", exitBad, "api.yaml is invalid"},
 		"deleted":           {manifestDir + "README", "Put manifests here.", exitGood, "the kubelet stops static pods"},
 		"unrelated":         {manifestDir + "kustomization.yaml", "resources: []\n", exitGood, "the kubelet stops static pods"},

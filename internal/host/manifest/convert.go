@@ -52,6 +52,7 @@ func storeFacts(v Facts) storedFacts {
 		AwaitsTalos:         v.AwaitsTalos,
 		PastLimit:           v.PastLimit,
 		BrokenLink:          storedLink(v.BrokenLink),
+		UnreadManifests:     v.StaticPods.Unread,
 		InvalidManifests: collections.MapSlice(v.StaticPods.Invalid, func(m inventory.InvalidManifest) storedInvalidManifest {
 			return storedInvalidManifest(m)
 		}),
@@ -89,7 +90,7 @@ func loadFacts(s storedFacts) Facts {
 func loadStaticPods(s storedFacts) inventory.StaticPods {
 	loadInvalid := func(m storedInvalidManifest) inventory.InvalidManifest { return inventory.InvalidManifest(m) }
 	return inventory.StaticPods{Specs: collections.MapSlice(s.StaticPods, loadSpec), Dir: s.ManifestDir,
-		Invalid: collections.MapSlice(s.InvalidManifests, loadInvalid)}
+		Invalid: collections.MapSlice(s.InvalidManifests, loadInvalid), Unread: s.UnreadManifests}
 }
 
 func storeCgroups(v node.ReservedCgroups) storedCgroups {

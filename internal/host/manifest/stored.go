@@ -59,6 +59,7 @@ type storedFacts struct {
 	PastLimit        string                  `json:"pastLimit,omitzero"`
 	BrokenLink       storedLink              `json:"brokenLink,omitzero"`
 	InvalidManifests []storedInvalidManifest `json:"invalidManifests,omitzero"`
+	UnreadManifests  []string                `json:"unreadManifests,omitzero"`
 }
 
 type storedDeviceFileTimes struct {
@@ -76,6 +77,9 @@ type storedInvalidManifest struct {
 	File     string   `json:"file"`
 	Why      string   `json:"why"`
 	Releases []string `json:"releases,omitzero"`
+
+	References []string `json:"references,omitzero"`
+	Outlived   bool     `json:"outlived,omitzero"`
 }
 
 type storedIndex struct {

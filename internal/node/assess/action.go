@@ -116,10 +116,11 @@ type phase int
 // Pods leave while the old kubelet runs. The machine and the configuration come before the state
 // files, so that ckpt fix adapts the files to the corrected node.
 const (
-	byKind     phase = iota // no phase is given, so it follows from the kind of action
-	halting                 // the unit of a failing kubelet is stopped, so that it does not restart between two steps
-	reviving                // a stopped kubelet is brought up, because the drain needs one
-	recovering              // pods are recreated whose assignments the running kubelet may have forgotten already
+	byKind             phase = iota // no phase is given, so it follows from the kind of action
+	halting                         // the unit of a failing kubelet is stopped, so that it does not restart between two steps
+	preparingManifests              // references to API objects are removed, before any step leads to a kubelet that refuses them
+	reviving                        // a stopped kubelet is brought up, because the drain needs one
+	recovering                      // pods are recreated whose assignments the running kubelet may have forgotten already
 	draining
 	stopping       // pods that a drain leaves running are stopped by hand
 	stoppingStatic // static pods are stopped last, because they may be the control plane, which the steps before need

@@ -81,7 +81,7 @@ func (an answerer) restartNotes() (notes []string) {
 	if isOtherRelease(an.Node, an.Start.Release) {
 		whyRestarted = "which is normal when its release changes"
 	}
-	noteIfAny("the kubelet restarts static pods, "+whyRestarted+": ", holdersOf(outcome.Replaced))
+	noteIfAny("the kubelet restarts static pods, "+whyRestarted+": ", an.withoutRefused(holdersOf(outcome.Replaced)))
 	if an.Node.Specs.ManifestDir == inventory.DirRead {
 		noteIfAny("the kubelet stops static pods that have no valid manifest: ", an.podsWithDeletedManifest())
 	}
@@ -119,7 +119,8 @@ func (an answerer) newBinaryNote(restarted []string) string {
 			static = append(static, startup.Holder{Pod: p.UID})
 		}
 	}
-	if static == nil {
+	static = an.withoutRefused(static)
+	if len(static) == 0 {
 		return ""
 	}
 	return replaced + "from another minor release, the kubelet restarts static pods: " + namedPods(n, static)

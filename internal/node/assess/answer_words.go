@@ -55,6 +55,7 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 	w.FirstLine = an.firstLine(a)
 	w.Notes = addOnce(w.Notes, an.noteOnOtherFailure(a))
 	w.Notes = addOnce(w.Notes, an.restartNotes()...)
+	w.Notes = addOnce(w.Notes, an.manifestNotes()...)
 	if !a.hasProblems() { // otherwise the solution has this note
 		w.Notes = addOnce(w.Notes, an.evict.pinningNote())
 	}

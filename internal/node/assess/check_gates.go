@@ -18,7 +18,7 @@ type refusedGateCheck struct{ baseCheck }
 // gate, and the second if it is only on by default.
 func (ch refusedGateCheck) candidates(p problem.Problem) []candidate {
 	if p.Cause != problem.GateLacks {
-		return []candidate{changing(ch.edit.remove(p.Field))}
+		return []candidate{changing(append(ch.stepsBeforeRemoving(p.Field), ch.edit.remove(p.Field))...)}
 	}
 	turnOff := ch.edit.set(p.Field, "false")
 	enableDependencies := ch.edit.enableGates(p.Gate.Needs...)

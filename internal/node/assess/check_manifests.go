@@ -8,6 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // missingManifestsCheck is for static pods that run although staticPodPath is not set or does not exist. A single
@@ -51,29 +52,109 @@ func (ch invalidManifestCheck) find() (all []problem.Problem) {
 	if ch.Node.Only != "" {
 		return nil
 	}
-	for _, m := range ch.Node.Specs.InvalidManifests {
-		if !m.IsRefusedBy(ch.Start.Release) {
+	for _, m := range ch.refusedManifests() {
+		if m.Pod == "" {
 			continue
 		}
-		all = append(all, problem.Problem{Arg: m.File, Is: m.Why, Pods: []startup.Holder{{Pod: m.Pod}},
-			Finding: finding.ManifestInvalid.At(m.File, podName(ch.Node, m.Pod), m.Why)})
+		p := problem.Problem{Arg: m.File, Is: ch.whyRefused(m), Pods: []startup.Holder{{Pod: m.Pod}}}
+		p.Finding = finding.ManifestInvalid.At(m.File, podName(ch.Node, m.Pod), p.Is)
+		if m.References != nil {
+			p.Cause = refersToAPI
+		}
+		all = append(all, p)
 	}
 	return all
 }
+
+// refersToAPI is the Cause if a manifest is invalid only because it refers to API objects.
+const refersToAPI problem.Cause = "api-reference"
 
 func (ch invalidManifestCheck) describe(p problem.Problem) Problem {
 	return Problem{headline: "will stop " + podsPhrase(ch.Node, p.Pods), cause: "the manifest " + p.Arg + " is invalid: " + p.Is}
 }
 
 func (ch invalidManifestCheck) candidates(p problem.Problem) []candidate {
+	if p.Cause == refersToAPI {
+		return []candidate{changing(ch.removeReferences(p.Arg))}
+	}
 	return []candidate{changing(Action{Kind: Manual, Text: "correct " + p.Arg})}
+}
+
+// removeReferences returns the step that frees a manifest from its references to API objects.
+func (ch checker) removeReferences(file string) Action {
+	text := "correct " + file + " so that it refers to no API object"
+	if isOtherRelease(ch.Node, ch.Start.Release) {
+		text = "before you install kubelet " + ch.Start.Release + ", " + text
+	}
+	return Action{Kind: Manual, Text: text, when: preparingManifests}
+}
+
+// stepsBeforeRemoving returns the steps that must precede the removal of a field. If the field is the gate that has let static
+// pods refer to API objects, the steps correct those that do not run, as after a reboot. A running pod has a problem of its own.
+func (ch checker) stepsBeforeRemoving(field string) (steps []Action) {
+	if field != "featureGates."+inventory.GateAPIReferences {
+		return nil
+	}
+	for _, m := range ch.refusedManifests() {
+		if m.Pod == "" && m.References != nil {
+			steps = append(steps, ch.removeReferences(m.File))
+		}
+	}
+	return steps
+}
+
+// refusedManifests returns the manifests that this kubelet refuses, at most one for each running pod.
+func (ch checker) refusedManifests() (refused []inventory.InvalidManifest) {
+	for _, m := range ch.Node.Specs.InvalidManifests {
+		changesNothing := m.Outlived && (m.Pod == "" || !isOtherRelease(ch.Node, ch.Start.Release))
+		isRepeat := m.Pod != "" && hasManifestOf(refused, m.Pod)
+		if !changesNothing && !isRepeat && m.IsRefusedBy(ch.settings()) {
+			refused = append(refused, m)
+		}
+	}
+	return refused
+}
+
+func (ch checker) whyRefused(m inventory.InvalidManifest) string {
+	if m.References == nil {
+		return m.Why
+	}
+	return "kubelet " + ch.Start.Release + " refuses static pods that refer to API objects, as in " + words.And(m.References...)
+}
+
+func hasManifestOf(manifests []inventory.InvalidManifest, uid string) bool {
+	return slices.ContainsFunc(manifests, func(m inventory.InvalidManifest) bool { return m.Pod == uid })
+}
+
+// withoutRefused returns the pods without those whose manifest this kubelet refuses.
+func (ch checker) withoutRefused(pods []startup.Holder) []startup.Holder {
+	refused := ch.refusedManifests()
+	return filter(pods, func(h startup.Holder) bool { return !hasManifestOf(refused, h.Pod) })
 }
 
 // podsWithDeletedManifest returns the static pods that the kubelet stops, apart from those whose manifest is invalid.
 func (ch checker) podsWithDeletedManifest() []startup.Holder {
-	return filter(podsLackingManifest(ch.pods()), func(h startup.Holder) bool {
-		return !slices.ContainsFunc(ch.Node.Specs.InvalidManifests, func(m inventory.InvalidManifest) bool { return m.Pod == h.Pod })
-	})
+	return filter(podsLackingManifest(ch.pods()), func(h startup.Holder) bool { return !hasManifestOf(ch.Node.Specs.InvalidManifests, h.Pod) })
+}
+
+// manifestNotes returns notes on the manifests that no problem names: those that the kubelet refuses while their pod does not
+// run, and those that no kubelet has read since their edit.
+func (ch checker) manifestNotes() (notes []string) {
+	if ch.File != "" || ch.Node.Only != "" {
+		return nil
+	}
+	unread := slices.Clone(ch.Node.Specs.UnreadManifests)
+	for _, m := range ch.refusedManifests() {
+		unread = slices.DeleteFunc(unread, func(file string) bool { return file == m.File })
+		if m.Pod == "" {
+			notes = append(notes, "the kubelet will skip the manifest "+m.File+", which is invalid: "+ch.whyRefused(m))
+		}
+	}
+	if n := len(unread); n > 0 {
+		notes = append(notes, "no kubelet has read "+words.And(unread...)+words.Plural(n, " since it was", " since they were")+
+			" edited, and ckpt has checked only a part of "+words.Plural(n, "it", "them"))
+	}
+	return notes
 }
 
 func podsLackingManifest(inv *inventory.Inventory) (pods []startup.Holder) {

@@ -100,12 +100,17 @@ var (
 // IsQualifiedName reports whether text is [PREFIX/]NAME, as the key of a label or the name of a resource is. It does
 // not call apimachinery's validation, because that would bring klog into every program that imports ckpt.
 func IsQualifiedName(text string) bool {
-	const maxPrefix = 253
 	prefix, name, hasPrefix := strings.Cut(text, "/")
 	if !hasPrefix {
 		return labelWord.MatchString(text)
 	}
-	return len(prefix) <= maxPrefix && dnsSubdomain.MatchString(prefix) && labelWord.MatchString(name)
+	return IsDNSSubdomain(prefix) && labelWord.MatchString(name)
+}
+
+// IsDNSSubdomain reports whether text is valid as the name of an object such as a pod.
+func IsDNSSubdomain(text string) bool {
+	const maxLength = 253
+	return len(text) <= maxLength && dnsSubdomain.MatchString(text)
 }
 
 // isLabel reports whether key and value are valid for a Kubernetes label or taint. The value may be empty.

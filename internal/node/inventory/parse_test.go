@@ -154,6 +154,7 @@ func FuzzParse(f *testing.F) {
 		f.Add(m.text)
 	}
 	f.Add(listedPod)
+	f.Add(string(podWith("volumes: [{name: v, secret: {defaultMode: 0644}}]", "volumeMounts: [{name: v}]")))
 	f.Add("cpu=8,memory=16Gi,hugepages-1Gi=0,a/b=1")
 	parseRequests := func(text []byte) (*Spec, error) { return ParseRequests(string(text)) }
 	parseStatic := func(text []byte) (*Spec, error) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
 // Spec is the part of a pod object that admission reads, with the API server's defaults applied. It contains only names
@@ -100,20 +101,29 @@ type StaticPods struct {
 	Specs   []Spec
 	Dir     ManifestDir
 	Invalid []InvalidManifest
+	// Unread are the paths of the manifests that no kubelet has read since their edit, and in which ckpt finds no mistake.
+	Unread []string
 }
 
-// InvalidManifest is the manifest of a running static pod that the kubelet refuses, so that it stops the pod.
+// InvalidManifest is a manifest that some kubelets refuse. If its pod runs, they stop that pod.
 type InvalidManifest struct {
-	Pod  string // its UID
+	Pod  string // the UID of the running pod, or "" if no running pod depends on the manifest
 	File string
 	Why  string // with possible secrets masked
 	// Releases are those that refuse the manifest. It is nil if all do.
 	Releases []string
+	// References are set instead of Why and Releases if the only fault is that these fields refer to API objects.
+	References []string
+	// Outlived is set if the running kubelet should refuse the manifest, and has started with it. It will do no further harm.
+	Outlived bool
 }
 
-// IsRefusedBy reports whether the kubelet of a release refuses the manifest.
-func (m InvalidManifest) IsRefusedBy(release string) bool {
-	return m.Releases == nil || slices.Contains(m.Releases, release)
+// IsRefusedBy reports whether the kubelet with these settings refuses the manifest.
+func (m InvalidManifest) IsRefusedBy(settings config.Effective) bool {
+	if m.References != nil {
+		return RefusesAPIReferences(settings)
+	}
+	return m.Releases == nil || slices.Contains(m.Releases, settings.Release)
 }
 
 // ManifestDir says what is known of the kubelet's staticPodPath as a whole. Archives store these values.
@@ -133,8 +143,11 @@ type Specs struct {
 	// ManifestDir says whether ByUID includes all static pods. A static pod that has never started has no UID yet, so
 	// its key is "namespace/name".
 	ManifestDir ManifestDir
-	// InvalidManifests are those of running static pods. Such a pod has no spec from a manifest that its own kubelet refuses.
+	// InvalidManifests may have two entries for one pod. A pod has no spec from a manifest that its own kubelet refuses, unless
+	// the only fault is a reference to an API object.
 	InvalidManifests []InvalidManifest
+	// UnreadManifests are those of [StaticPods.Unread].
+	UnreadManifests []string
 	// Listed is set if ByUID includes all pods that the API server has for the node.
 	Listed bool
 	// ListFault says why Listed is false although a list of pods was given. Disputed are the UIDs of the pods on which

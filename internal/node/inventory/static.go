@@ -36,15 +36,19 @@ type staticObject struct {
 		Overhead       kubelet.ResourceList `json:"overhead"`
 		Resources      json.RawMessage      `json:"resources"`
 	} `json:"spec"`
+
+	apiVersion string
 }
 
 // StaticPod is the manifest of a static pod that some kubelets accept.
 type StaticPod struct {
 	// Spec has a UID only if the file sets one.
 	Spec *Spec
-	// HasPodLevel is set if the manifest has pod-level resources. Only for those can a kubelet still refuse it.
-	HasPodLevel bool
+	// References are the paths of the first fields that refer to API objects. See [RefusesAPIReferences].
+	References []string
 
+	details     *staticDetails
+	hasPodLevel bool
 	podLevel    kubelet.Requirements // as written
 	podLevelErr error                // why they do not decode
 }
@@ -57,12 +61,16 @@ func ParseStaticPod(text []byte) (*StaticPod, error) {
 	if len(text) > MaxManifest {
 		return nil, errManifestSize
 	}
-	static, err := decodeStaticPod(text)
+	doc, err := yamldoc.ToJSON(text)
+	if err != nil {
+		return nil, fmt.Errorf("not a manifest: %w", err)
+	}
+	static, err := decodeStaticPod(doc)
 	if err != nil {
 		return nil, err
 	}
-	pod := &StaticPod{HasPodLevel: static.Spec.Resources != nil}
-	if pod.HasPodLevel {
+	pod := &StaticPod{hasPodLevel: static.Spec.Resources != nil}
+	if pod.hasPodLevel {
 		pod.podLevelErr = kjson.UnmarshalCaseSensitivePreserveInts(static.Spec.Resources, &pod.podLevel)
 	}
 	if IsPastLimit(pod.podLevelErr) {
@@ -80,12 +88,23 @@ func ParseStaticPod(text []byte) (*StaticPod, error) {
 	if err := pod.Spec.validateContainers(); err != nil {
 		return nil, err
 	}
+	pod.details, err = static.checkForMistakes(doc)
+	if err != nil {
+		return nil, err
+	}
+	pod.References = pod.details.apiReferences()
 	pod.Spec.UID, pod.Spec.Static = static.Metadata.UID, true
 	return pod, nil
 }
 
-// RefusalBy returns why the kubelet with these settings refuses the pod's pod-level resources, or nil if it accepts them.
+// MayBeRefused reports whether [StaticPod.RefusalBy] can return an error for any kubelet.
+func (p *StaticPod) MayBeRefused() bool { return p.hasPodLevel || p.References != nil }
+
+// RefusalBy returns why the kubelet with these settings refuses the pod, or nil. The caller must also ask [RefusesAPIReferences].
 func (p *StaticPod) RefusalBy(settings config.Effective) error {
+	if err := p.details.ungatedRefusal(settings.Release); err != nil {
+		return err
+	}
 	if p.podLevelErr != nil && decodesPodLevel.Has(settings.Release) {
 		return fmt.Errorf("in the pod-level resources, %w", p.podLevelErr)
 	}
@@ -100,20 +119,17 @@ func (p *StaticPod) RefusalBy(settings config.Effective) error {
 	return p.Spec.validatePodLevel(podLevel)
 }
 
-// decodeStaticPod decodes a manifest as a kubelet does. A name in the wrong case is an unknown field, except for the kind.
-func decodeStaticPod(text []byte) (*staticObject, error) {
-	doc, err := yamldoc.ToJSON(text)
-	if err != nil {
-		return nil, fmt.Errorf("not a manifest: %w", err)
-	}
-	var header struct{ Kind string }
+// decodeStaticPod decodes a manifest in JSON as a kubelet does. A name in the wrong case is an unknown field, except for kind
+// and apiVersion.
+func decodeStaticPod(doc []byte) (*staticObject, error) {
+	var header struct{ Kind, APIVersion string }
 	if err := json.Unmarshal(doc, &header); err != nil {
 		return nil, fmt.Errorf("not a manifest: %w", err)
 	}
 	if header.Kind != "Pod" {
 		return nil, fmt.Errorf("expected a Pod, found kind %q", header.Kind)
 	}
-	object := new(staticObject)
+	object := &staticObject{apiVersion: header.APIVersion}
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(doc, object); err != nil {
 		return nil, fmt.Errorf("not a manifest: %w", err)
 	}
