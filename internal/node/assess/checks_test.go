@@ -1,6 +1,9 @@
 package assess
 
 import (
+	"encoding/json"
+	"errors"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -10,11 +13,30 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 const testRelease = "1.36"
 
 var staticPolicy = config.Config{CPUManagerPolicy: config.CPUPolicyStatic, ReservedSystemCPUs: "0"}
+
+// sourceWith returns a source without files and flags, which has the fields of c and the defaults of a file.
+func sourceWith(c config.Config) (source config.Source) {
+	c.EvictionHard = config.OfFields(c).In(testRelease).EvictionHard
+	var fields, unset map[string]json.RawMessage
+	text, err := json.Marshal(c)
+	empty, _ := json.Marshal(config.Config{})
+	err = errors.Join(err, json.Unmarshal(text, &fields), json.Unmarshal(empty, &unset))
+	for name, value := range sorted.All(fields) {
+		if !slices.Equal(value, unset[name]) {
+			err = errors.Join(err, source.Change(name+"="+string(value), nil))
+		}
+	}
+	if err != nil {
+		panic(err)
+	}
+	return source
+}
 
 // testNode returns a node without state files, whose kubelet is down.
 func testNode(c config.Config, cpus int) *node.Snapshot {
@@ -22,7 +44,7 @@ func testNode(c config.Config, cpus int) *node.Snapshot {
 	for cpu := range cpus {
 		numa.Cores = append(numa.Cores, machine.Core{ID: cpu, Threads: []int{cpu}})
 	}
-	source := config.SourceOf(config.OfFields(c))
+	source := sourceWith(c)
 	n := &node.Snapshot{Source: source, OwnSource: source, Configured: source.Config(), Kubelet: node.Kubelet{Release: testRelease}}
 	n.Input = startup.Input{Config: n.Configured, Files: startup.Files{}, Cache: new(startup.Cache),
 		Machine: machine.Machine{Nodes: []machine.Node{numa}, Sockets: 1, CPUs: cpus, MemoryCapacity: numa.Memory}}

@@ -51,7 +51,8 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if q.Machine, err = machine.Parse(r.Machine); err != nil {
 			t.Fatal(err)
 		}
-		q.Config = config.Parse(r.Config)
+		source := config.Source{Main: &config.File{Name: "config.yaml", Bytes: r.Config}, Part: true}
+		q.Config = source.Config()
 		if text, ok := r.Content["*"]; ok {
 			q.Files[r.Kind+"_manager_state"] = []byte(text)
 		}
@@ -59,7 +60,7 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		result, err := Node(t.Context(), &node.Snapshot{Input: q, Configured: q.Config, Source: config.SourceOf(q.Config)}, Options{})
+		result, err := Node(t.Context(), &node.Snapshot{Input: q, Configured: q.Config, Source: source}, Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,7 +75,7 @@ func TestEveryFailureHasAFix(t *testing.T) {
 		if !got.Simulated && cannotBeSimulated(got) {
 			continue
 		}
-		if after := startAfter(t, q, got.Actions); after.Error != "" {
+		if after := startAfter(t, q, source, got.Actions); after.Error != "" {
 			t.Errorf("case %s\nafter %q\nfails with %s, want a start", lines.Text(), got.Fix, after.Error)
 		}
 	}
@@ -93,17 +94,14 @@ func cannotBeSimulated(a *Answer) bool {
 		a.hasFound(finding.NoCPUs) // the machine needs a repair
 }
 
-// startAfter applies actions as --set and ckpt fix do, and simulates the start.
-func startAfter(t *testing.T, q startup.Input, actions []Action) startup.Result {
-	source := config.SourceOf(q.Config)
+// startAfter applies actions as an editor and ckpt fix do, and simulates the start.
+func startAfter(t *testing.T, q startup.Input, source config.Source, actions []Action) startup.Result {
 	q.Files = maps.Clone(q.Files)
 	for _, a := range actions {
 		switch {
 		case a.Instead:
-		case a.Field != "":
-			if err := source.Change(a.Field+"="+a.Value, q.Releases); err != nil {
-				t.Fatalf("%s: %v, want a valid setting", a.Text, err)
-			}
+		case a.edit != nil:
+			source = source.Edited([]config.Edit{*a.edit}, q.Releases)
 			q.Config = source.Config()
 		case a.Kind == OnlineCPUs:
 			q.Machine = q.Machine.TurnOn(a.CPUs.List())

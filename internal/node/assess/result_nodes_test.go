@@ -97,7 +97,7 @@ func (n resultNode) assignCPUs(pool string, entries map[string]map[string]string
 func (n resultNode) configure(change func(*config.Config)) {
 	c := staticPolicy
 	change(&c)
-	n.Source = config.SourceOf(config.OfFields(c))
+	n.Source = sourceWith(c)
 	n.OwnSource, n.Configured, n.Config = n.Source, n.Source.Config(), n.Source.Config()
 }
 

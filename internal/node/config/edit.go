@@ -19,10 +19,6 @@ type Edit struct {
 	Initial string
 }
 
-// SourceOf returns a source that has no files and no flags, and yields the fields of c. It lets callers change a
-// configuration whose origin is not known.
-func SourceOf(c PerRelease) Source { return Source{fields: &c} }
-
 // Edited returns a copy of the source in which each edit is made at its place, which is a file or a flag. The other
 // files and flags still apply as usual: if an edit removes a flag, the value in the file takes effect. An edit without
 // a place overrides all files and flags. An edit is skipped if none of the releases has its field, or if its value

@@ -32,8 +32,6 @@ type Source struct {
 	// Installed is the version of the kubelet that the command line was written for, or "" if that is not known.
 	Installed string
 
-	// fields stands in for the files and flags; see [SourceOf].
-	fields *PerRelease
 	// changes override the files and flags; see [Source.Change].
 	changes []change
 }
@@ -55,19 +53,6 @@ func (s Source) Config() PerRelease {
 }
 
 var loadedConfigs recent.Results[Source, PerRelease]
-
-// Parse reads a KubeletConfiguration in JSON for a kubelet without flags or drop-ins. A release that cannot decode the document
-// gets an Unreadable configuration. The error of decoding is then its only refusal, and has a single line.
-func Parse(doc []byte) PerRelease {
-	return loadPerRelease(func(l *loader) error {
-		if err := l.decode(doc); err != nil {
-			return err
-		}
-		l.config.dropZeros(zeroIsDefault...)
-		l.completeFields()
-		return nil
-	})
-}
 
 // refusalOf converts an error in loading a configuration to the kubelet's refusal to start. The types that err wraps say which
 // flag, file or field is at fault, and whether the text is ckpt's own wording instead of the kubelet's.
@@ -178,9 +163,6 @@ func fullVersionOf(minor string, versions []string) string {
 // mainChanges are applied as if they were written in the main file.
 func (l *loader) loadFiles(s *Source, mainChanges []change) error {
 	l.config.setDefaults(l.release, nil) // without feature gates, since those of the flags apply later
-	if s.fields != nil {                 // a ready configuration stands in for the files
-		l.config = s.fields.In(l.release)
-	}
 	if s.Main != nil {
 		kindIsOptional := s.Part
 		if err := l.loadMain(s.Main, kindIsOptional); err != nil {

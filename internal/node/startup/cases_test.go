@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
@@ -141,7 +141,7 @@ func (r *recorded) input(release string) (startup.Input, error) {
 	if q.Machine, err = machine.Parse(r.Machine); err != nil {
 		return q, err
 	}
-	q.Config = config.Parse(r.Config)
+	q.Config = configOfFile(r.Config)
 	return q, nil
 }
 
@@ -167,7 +167,7 @@ func (c *checker) check(r recorded) {
 			continue
 		}
 		for i, want := range endings {
-			got := answers[i]
+			got := withoutLoader(answers[i])
 			if faults := compare(r.Kind, got, want); len(faults) > 0 {
 				c.t.Errorf("%s on %s:\n\t%s", r.ID, want.Version, strings.Join(faults, "\n\t"))
 			} else if got.Random {
@@ -177,6 +177,16 @@ func (c *checker) check(r recorded) {
 			}
 		}
 	}
+}
+
+// withoutLoader returns a result in the form of the recordings. The program that made them decodes the configuration itself, and
+// not with the kubelet's loader of files. That loader adds words to an error, and panics at a bad feature gate.
+func withoutLoader(r startup.Result) startup.Result {
+	const badGateInFile = "failed to merge global and in-flight KubeletConfiguration while setting defaults, error: "
+	reword := strings.NewReplacer(failedToDecode, "", badGateInFile, "failed to set feature gates from initial flags-based config: ").Replace
+	r.Panics = r.Panics && !strings.HasPrefix(r.Error, badGateInFile)
+	r.Error, r.Possible = reword(r.Error), collections.MapSlice(r.Possible, reword)
+	return r
 }
 
 // alike returns the endings of the starts with the same file, in the order of

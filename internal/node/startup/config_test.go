@@ -12,6 +12,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
+// configOfFile returns the configuration of a kubelet that has only a file with the content doc.
+func configOfFile(doc []byte) config.PerRelease {
+	return config.Source{Main: &config.File{Name: "config.yaml", Bytes: doc}, Part: true}.Config()
+}
+
+// failedToDecode is how the kubelet's error for such a file begins.
+const failedToDecode = "failed to load kubelet config file, path: config.yaml, error: failed to load Kubelet config file config.yaml, error failed to decode: "
+
 func TestParseConfig(t *testing.T) {
 	for doc, change := range map[string]func(*startup.Config){
 		`{}`: func(*startup.Config) {},
@@ -29,7 +37,7 @@ func TestParseConfig(t *testing.T) {
 	} {
 		want := config.PerRelease{}.In("1.37") // with its defaults
 		change(&want)
-		got := config.Parse([]byte(doc)).In("1.37")
+		got := configOfFile([]byte(doc)).In("1.37")
 		if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(startup.Config{})); diff != "" {
 			t.Errorf("%s: configuration (-want +got):\n%s", doc, diff)
 		}
@@ -41,7 +49,6 @@ func TestParseConfig(t *testing.T) {
 func TestBrokenConfigs(t *testing.T) {
 	const wrong = "json: cannot unmarshal "
 	for doc, want := range map[string]string{
-		``:                                   "unexpected end of JSON input",
 		`{"a":`:                              "unexpected end of JSON input",
 		`{"a":1`:                             "unexpected end of JSON input",
 		`{} {}`:                              "invalid character '{' after top-level value",
@@ -57,7 +64,7 @@ func TestBrokenConfigs(t *testing.T) {
 		`{"reservedMemory":[{"numaNode":99999999999}]}`:  wrong + "number 99999999999 into Go struct field MemoryReservation.reservedMemory.numaNode of type int32",
 		`{"featureGates":{"A":"x"}}`:                     wrong + "string into Go struct field KubeletConfiguration.featureGates of type bool",
 	} {
-		parsed := config.Parse([]byte(doc))
+		parsed, want := configOfFile([]byte(doc)), failedToDecode+want
 		if newest := parsed.In(config.NewestRelease()); !newest.Unreadable || newest.Refusals[0].Lines[0] != want {
 			t.Errorf("%s: %+v, want %s", doc, newest.Refusals, want)
 			continue
@@ -77,7 +84,7 @@ func TestKeys(t *testing.T) {
 		`{"serverCertificateKeyAlgorithm":"ML-DSA-44","tlsMinVersion":"VersionTLS13"}`:             "",
 		`{"serverCertificateKeyAlgorithm":"ML-DSA-44","tlsMinVersion":"VersionTLS12"}`:             `tlsMinVersion "VersionTLS12" is incompatible with serverCertificateKeyAlgorithm "ML-DSA-44", ML-DSA requires VersionTLS13`,
 	} {
-		c := config.Parse([]byte(doc))
+		c := configOfFile([]byte(doc))
 		for _, release := range []string{"1.37", "1.38"} { // 1.37 ignores the fields
 			a := startOne(t, startup.Input{Releases: []string{release}, Config: c, Lenient: true, Machine: machine.Machine{CPUs: 1, MemoryCapacity: 1 << 30}})
 			if good := want == "" || release == "1.37"; good != a.Starts || !good && !strings.Contains(a.Error, "invalid configuration: "+want+", path:") {
@@ -89,7 +96,7 @@ func TestKeys(t *testing.T) {
 
 // The texts and their order are those of ValidateKubeletConfiguration.
 func TestNegativePodLimits(t *testing.T) {
-	c := config.Parse([]byte(`{"topologyManagerScope":"x","podsPerCore":-2,"maxPods":-1}`))
+	c := configOfFile([]byte(`{"topologyManagerScope":"x","podsPerCore":-2,"maxPods":-1}`))
 	const want = "error: [invalid configuration: maxPods (--max-pods) -1 must not be a negative number, " +
 		"invalid configuration: podsPerCore (--pods-per-core) -2 must not be a negative number, invalid configuration: topologyManagerScope "
 	a := startOne(t, startup.Input{Releases: []string{"1.37"}, Config: c, Machine: machine.Machine{CPUs: 1, MemoryCapacity: 1 << 30}})

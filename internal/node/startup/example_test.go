@@ -15,7 +15,7 @@ func ExampleStart() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	config := config.Parse([]byte(`{"cpuManagerPolicy": "static", "systemReserved": {"cpu": "1"}}`))
+	config := config.OfFields(config.Config{CPUManagerPolicy: "static", SystemReserved: map[string]string{"cpu": "1"}})
 	answers, err := startup.Start(startup.Input{
 		Releases: []string{"1.35"},
 		Machine:  machine,

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
@@ -31,7 +30,7 @@ func FuzzExplain(f *testing.F) {
 			name = startup.CPUManagerState
 		}
 		q := startup.Input{Releases: []string{"1.31", "1.37"}, Machine: m, Files: startup.Files{name: []byte(file)}, Lenient: true}
-		q.Config = config.Parse([]byte(configuration))
+		q.Config = configOfFile([]byte(configuration))
 		answers, err := startup.Start(q)
 		if err != nil {
 			return

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
@@ -23,7 +22,7 @@ func FuzzParseConfig(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, doc []byte) {
-		c := config.Parse(doc)
+		c := configOfFile(doc)
 		answers, fault := startup.Start(startup.Input{Config: c, Machine: machine.Machine{CPUs: 2, Sockets: 1,
 			Nodes: []machine.Node{{Memory: 1 << 30, Cores: []machine.Core{{Threads: []int{0}}, {Threads: []int{1}}}}}}})
 		if fault != nil {
@@ -59,7 +58,7 @@ func FuzzStart(f *testing.F) {
 			return
 		}
 		q := startup.Input{Machine: m, Files: startup.Files{}, Gates: map[string]bool{}}
-		q.Config = config.Parse(configuration)
+		q.Config = configOfFile(configuration)
 		if q.Only = kubelet.Memory; cpu {
 			q.Only = kubelet.CPU
 		}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -73,7 +72,7 @@ func TestBrokenConfigJudgesOnlyBrokenFiles(t *testing.T) {
 	q := newNode(t).input()
 	q.Files[startup.DeviceCheckpoint] = []byte("no")
 	for name, doc := range map[string]string{"empty": "", "a number": `{"systemReserved":{"memory":0.5}}`} {
-		q.Config = config.Parse([]byte(doc))
+		q.Config = configOfFile([]byte(doc))
 		a := startOne(t, q)
 		if a.Starts || a.Stage != startup.StageConfig || len(a.Steps) != 12 || len(notReached(a)) != 10 {
 			t.Errorf("%s: got %+v, want a failure in config, with 10 of 12 steps not reached", name, a)

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
@@ -37,7 +36,7 @@ func TestReservedElsewhere(t *testing.T) {
 				continue
 			}
 			named := `{"reservedSystemCPUs":"` + p[0].Better + `",` + string(r.Config[1:])
-			q.Config = config.Parse([]byte(named))
+			q.Config = configOfFile([]byte(named))
 			if a := startOne(t, q); !a.Starts {
 				t.Errorf("%s with reservedSystemCPUs %s: %s", r.ID, p[0].Better, a.Error)
 			}

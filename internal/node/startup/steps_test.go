@@ -99,7 +99,7 @@ func TestMissingIsNotEmpty(t *testing.T) {
 // TestStrangeFields: a release stops at fields that it does not have, or drops
 // them.
 func TestStrangeFields(t *testing.T) {
-	config := config.Parse([]byte(`{"kind":"KubeletConfiguration","foo":1,"port":1,"port":2,"mergeDefaultEvictionSettings":true,"evictionHard":{}}`))
+	config := configOfFile([]byte(`{"kind":"KubeletConfiguration","foo":1,"port":1,"port":2,"mergeDefaultEvictionSettings":true,"evictionHard":{}}`))
 	q := startup.Input{Config: config, Machine: machine.Machine{CPUs: 1, MemoryCapacity: 1 << 30}}
 	for _, c := range []struct{ release, want, memory string }{
 		{"1.32", `strict decoding error: unknown field "foo", duplicate field "port", unknown field "mergeDefaultEvictionSettings"`, ""},
