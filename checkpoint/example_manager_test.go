@@ -13,15 +13,12 @@ import (
 
 // DeviceCheckpoint implements checkpoint.Checkpoint.
 type DeviceCheckpoint struct {
-	Devices  map[string]string `json:",omitempty"`
+	Devices  map[string]string
 	Checksum checksum.Checksum
 }
 
 // content returns what the checksum covers: a copy of c without the checksum itself.
 func (c DeviceCheckpoint) content() *DeviceCheckpoint {
-	if c.Devices == nil { // omitempty omits both nil and empty maps, but their checksums differ
-		c.Devices = map[string]string{}
-	}
 	c.Checksum = 0
 	return &c
 }
@@ -32,7 +29,7 @@ func (c *DeviceCheckpoint) MarshalCheckpoint() ([]byte, error) {
 }
 
 func (c *DeviceCheckpoint) UnmarshalCheckpoint(data []byte) error {
-	*c = DeviceCheckpoint{Devices: map[string]string{}} // json.Unmarshal would keep old entries
+	*c = DeviceCheckpoint{} // json.Unmarshal would keep old entries
 	return json.Unmarshal(data, c)
 }
 

@@ -34,7 +34,7 @@ func use(dir string) error {
 	fmt.Println("used value:", c.Devices, err)
 
 	var idle, busy Checkpoint
-	err = writeAndReadInto(&Checkpoint{}, &idle)
+	err = writeAndReadInto(&Checkpoint{Devices: map[string]string{}}, &idle)
 	fmt.Println("idle file:", idle.Devices, err)
 
 	idle.Devices["c"] = "gpu-2"
