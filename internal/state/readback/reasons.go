@@ -59,7 +59,12 @@ func refusal(decoded Checkpoint) error {
 
 // suspectsIn returns the paths of the values that JSON may have changed. A path such as value.Claims[*].Started stands for all entries.
 func suspectsIn(decoded Checkpoint) map[reason]map[string]bool {
-	suspects, seen := map[reason]map[string]bool{}, map[any]bool{}
+	suspects := map[reason]map[string]bool{}
+	type pointer struct {
+		typ     reflect.Type
+		address uintptr
+	}
+	seen := map[pointer]bool{}
 	add := func(why reason, path string) {
 		if suspects[why] == nil {
 			suspects[why] = map[string]bool{}
@@ -77,8 +82,8 @@ func suspectsIn(decoded Checkpoint) map[reason]map[string]bool {
 			add(notUTF8, path)
 		case kind == reflect.Interface && !v.IsNil():
 			add(inInterface, path)
-		case kind == reflect.Pointer && !v.IsNil() && !seen[[2]any{t, v.UnsafePointer()}]:
-			seen[[2]any{t, v.UnsafePointer()}] = true
+		case kind == reflect.Pointer && !v.IsNil() && !seen[pointer{t, v.Pointer()}]:
+			seen[pointer{t, v.Pointer()}] = true
 			walk(path, v.Elem())
 		case kind == reflect.Map || kind == reflect.Slice || kind == reflect.Array:
 			for key, element := range v.Seq2() {
