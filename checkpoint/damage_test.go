@@ -354,7 +354,8 @@ func TestFallingBack(t *testing.T) {
 		lossy := damage(withNICs)
 		_, err := update(lossy)
 		want := "only " + intact + ` is intact, and it cannot confirm the data in "v2.NICs, v2.Resets"; if you have an up-to-date backup ` +
-			"of the file, restore it; a copy named claims.old-NUMBER is not one, because it lacks all later changes"
+			"of the file, restore it; a copy named claims.old-NUMBER is not one, because it lacks all later changes; " +
+			"without a backup, run the previous release if its version is intact"
 		if !errors.Is(err, checkpoint.ErrDamaged) || !strings.Contains(err.Error(), want) || !bytes.Equal(fileOn(t, disk), lossy) {
 			t.Errorf("got %v, want an unchanged file and ErrDamaged with %q", err, want)
 		}
@@ -407,4 +408,22 @@ func TestDamagedLegacyPartOfState1(t *testing.T) {
 		return up(stored[string](*old.V1))
 	}
 	wantWholeValue(t, readFile(t, "testdata/state1/state-legacy-dump-v2/claims"), o, false)
+}
+
+// Both versions have the same text, but up gives another value.
+func TestDamagedRunsInEqualVersions(t *testing.T) {
+	type first struct{ Count int }
+	type second struct {
+		Count  int
+		Driver string `json:",omitempty"`
+	}
+	o := checkpoint.Options[second]{Version: migrate.Next(migrate.First[first]("v1"), "v2",
+		func(old first) (second, error) { return second{old.Count, "gpu"}, nil },
+		func(now second) first { return first{now.Count} })}
+	want := second{Count: 7}
+	for _, damaged := range damagedRuns(fileOf(t, want, o), effort.Every(1)) {
+		if got, _, err := loadText(t, damaged, o); err == nil && got != want {
+			t.Fatalf("%q: got %v, want %v or an error", damaged, got, want)
+		}
+	}
 }

@@ -153,7 +153,8 @@ func (s *State[T]) whyUnreadable(f statefile.File) error {
 func (s *State[T]) startEmpty(damage error) (r reading[T], err error) {
 	if !s.options.StartEmpty {
 		return r, fmt.Errorf("%w; if you have an up-to-date backup of the file, restore it; a copy named %s.old-NUMBER is not one, "+
-			"because it lacks all later changes; without a backup, stop everything that uses the resources in the file, "+
+			"because it lacks all later changes; without a backup, run the previous release if its version is intact, "+
+			"which loses what the newest version added; otherwise stop everything that uses the resources in the file, "+
 			"and then move the file away to start with an empty state", damage, s.key)
 	}
 	return s.emptyReading(Event{Kind: Damaged, Err: damage})

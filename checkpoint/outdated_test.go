@@ -2,6 +2,7 @@ package checkpoint_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -135,5 +136,24 @@ func TestExportThatHasNoOtherValue(t *testing.T) {
 		if got, told, err := loadText(t, file, o); !got.Claims["a"] || !slices.Equal(told.kinds(), []checkpoint.Kind{checkpoint.Dropped}) {
 			t.Errorf("%s: got %v, %v and the error %v, want claim a and the event Dropped", file, got, told, err)
 		}
+	}
+}
+
+// A sorted file has such names before "exported", but its versions do not follow the list of checksums.
+func TestDamagedVersionNameIsNoRollback(t *testing.T) {
+	o := exporting(devicesAfter(gpusV1), "gpus", false)
+	file := bytes.Replace(fileOf(t, withNICs, o), []byte(`"v2":`), []byte(`"d2":`), 1)
+	if got, _, err := loadText(t, file, o); got.NICs["b"] != "vf-3" {
+		t.Errorf("%s: got %v and the error %v, want the NIC", file, got, err)
+	}
+}
+
+func TestOldProgramWritesItsMembersLast(t *testing.T) {
+	o := deviceOptions{Version: devicesAfter(gpusV1)}
+	var m map[string]json.RawMessage
+	must(t, json.Unmarshal(withSecondGPU(t, fileOf(t, withNICs, o)), &m))
+	file := fmt.Appendf(nil, `{"checksums":%s,"v2":%s,"checksum":%s,"v1":%s}`, m["checksums"], m["v2"], m["checksum"], m["v1"])
+	if got, _, err := loadText(t, file, o); got.GPUs["c"] != "gpu-1" {
+		t.Errorf("%s: got %v and the error %v, want the new GPU", file, got, err)
 	}
 }

@@ -175,7 +175,11 @@ func rewrittenByOldProgram(text []byte, f File) bool {
 		return false
 	}
 	previous := nameBefore(text, exportMember)
-	return sumsMember <= previous && previous < exportMember
+	if previous == sumsMember {
+		return true
+	}
+	versionsHaveMoved := nameBefore(text, f.Versions[0].Name) != sumsMember // otherwise previous is a version with a damaged name
+	return versionsHaveMoved && sumsMember < previous && previous < exportMember
 }
 
 // nameBefore returns the name of the member that precedes the named one in a JSON object, or "" if there is none.

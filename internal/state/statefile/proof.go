@@ -102,9 +102,13 @@ func (f File) MayHaveHad(newer string, doc chain.Document) bool {
 	if bytes.Contains(rest, []byte(`"`+newer+`":`)) {
 		return true
 	}
+	// If both versions have the same text, what was taken for doc may be the newer one. But one byte also turns v1 into v2.
+	if bytes.Contains(f.text, slices.Concat([]byte(`"`+newer+`":`), doc.JSON)) {
+		return !f.listsOnly(doc, newer)
+	}
 	// The damage that has hit doc may have removed the newer version too. Only an intact header rules that out.
 	if !f.hasText(doc) {
-		return !bytes.Contains(f.header, fmt.Appendf(nil, `[%d],"%s":`, sumOf(doc), doc.Version))
+		return !f.listsOnly(doc, doc.Version)
 	}
 	// Overwritten bytes move nothing. If doc begins where the only version of a file does, the list has no room for another checksum.
 	for _, withSumMember := range []bool{true, false} {
@@ -116,6 +120,11 @@ func (f File) MayHaveHad(newer string, doc chain.Document) bool {
 	// The last checksum in the list is that of the newest version.
 	end := fmt.Sprint(sumOf(doc)) + endOfList
 	return !containsAlmost(f.header, "["+end) && !containsAlmost(f.header, ","+end)
+}
+
+// listsOnly reports whether the list of checksums has only that of doc, and is followed by a version with the given name.
+func (f File) listsOnly(doc chain.Document, name string) bool {
+	return bytes.Contains(f.header, fmt.Appendf(nil, `[%d],"%s":`, sumOf(doc), name))
 }
 
 // listsSecond reports whether the checksum of doc is the second in the list of checksums.
@@ -136,13 +145,17 @@ func (f File) MayHaveReplaced(older, newest chain.Document) bool {
 // endOfList follows the last checksum in the header of a State2 file.
 const endOfList = `],"v`
 
-// headerOf returns the text in which the checksums of a State2 file are, without white space. That is the start of the file. The list
-// of checksums is added, in case another program has reordered the members.
+// headerOf returns the text in which the checksums of a State2 file are, without white space. That is the start of the file. Both
+// members with checksums are added, in case another program has reordered the members.
 func headerOf(text []byte, members object) []byte {
 	const withIndentation = 4 * headSize
 	start := bytes.Join(bytes.Fields(text[:min(withIndentation, len(text))]), nil)
 	list := bytes.TrimSuffix(compact(members[sumsMember]), []byte("]"))
-	return slices.Concat(start[:min(headSize, len(start))], []byte(" "), list[:min(headSize, len(list))], []byte(endOfList))
+	header := slices.Concat(start[:min(headSize, len(start))], []byte(" "), list[:min(headSize, len(list))], []byte(endOfList))
+	if !leadingSum.Match(header) {
+		header = slices.Concat(header, []byte(" "), members[sumMember])
+	}
+	return header
 }
 
 // containsAlmost reports whether text contains want, except that two adjacent bytes may be replaced by up to three others.
