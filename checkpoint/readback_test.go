@@ -92,7 +92,7 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 		"set in an entry":    {mergedOf(map[string]cpuset.CPUSet{"a": cpuset.New(1)}), "value.Value[*].elems" + notStored},
 		"shared pointer":     {resetOf(sharing{shared, []*int{shared}}), "a value"},
 		"two causes":         {resetOf(named{now, "\xff"}), "value.Value.At" + clock + " or value.Value.Name" + notUTF8},
-		"clock beside rows":  {mergedOf(timed{At: now, Rows: []omitting{{}}}), "value.Value.At" + clock},
+		"clock beside rows":  {mergedOf(timed{At: now, Rows: []omitting{{}}}), "value.Value.At" + clock + " or an empty map or slice that has omitempty"},
 		"constructor, idle":  {mergedOf(entries{Map: map[string]omitting{}, Since: now}), "value.Value.Since" + clock},
 		"constructor, entry": {mergedOf(entries{Map: map[string]omitting{"a": {[]string{}}}}), "value.Value.Map[*].List" + omitted},
 		"wrapped pointer":    {wrapperOf(now), "value.inner.Value" + clock},

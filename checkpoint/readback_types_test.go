@@ -159,7 +159,7 @@ func (c *logging[T]) VerifyChecksum() error { return logged(c.merged.VerifyCheck
 // beside has a field of type F beside its data.
 type beside[F any] struct {
 	logging[string]
-	field F
+	_ F
 }
 
 // guarded takes its own mutex in each method.

@@ -55,13 +55,13 @@
 //
 //   - There are too many combinations: more than ten maps and slices are empty, or fewer in a large file. A decoder that starts from
 //     a zero value avoids most combinations.
-//   - A map or slice is empty, and MarshalCheckpoint gives other bytes on each call.
+//   - A map or slice is empty, and MarshalCheckpoint either gives other bytes on each call, or does not compute the checksum.
 //   - Decoding or verifying panics, or fails with an error that is not [ErrCorruptCheckpoint].
 //   - A method blocks, for example on a global lock that the caller holds. That write waits a second or more, and the process never
 //     checks the type again.
 //
-// The check assumes that decoding replaces the entries of maps and the elements of slices. It can therefore refuse a readable
-// checkpoint if the checksum covers something that only the constructor puts into them. Leave that out of the checksum.
+// The check assumes that decoding sets every stored field, and replaces the entries of maps and the elements of slices. It can
+// therefore refuse a readable checkpoint if the checksum covers something that only the constructor sets. Leave that out of the checksum.
 //
 // If UnmarshalCheckpoint verifies the checksum itself, it can see a mismatch while the check tries the combinations.
 package checksum

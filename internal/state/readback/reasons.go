@@ -40,7 +40,8 @@ func fullName(t reflect.Type) string { return t.PkgPath() + "." + t.Name() }
 func refusal(decoded Checkpoint) error {
 	const named = 5
 	suspects := suspectsIn(decoded)
-	if len(suspects) > 1 { // most nil maps and slices were never set
+	hidesOmitted := len(suspects) > 1 && suspects[omitted] != nil // most nil maps and slices were never set, so they are not named
+	if hidesOmitted {
 		delete(suspects, omitted)
 	}
 	var causes []string
@@ -53,6 +54,9 @@ func refusal(decoded Checkpoint) error {
 		causes = append(causes, fmt.Sprintf("%s (%s)", list, why))
 	}
 	slices.Sort(causes)
+	if hidesOmitted {
+		causes = append(causes, "an empty map or slice that has omitempty")
+	}
 	return fmt.Errorf("its checksum would not match when it is read, probably because JSON changes %s; "+
 		"package checksum lists all such values", cmp.Or(strings.Join(causes, " or "), "a value"))
 }
