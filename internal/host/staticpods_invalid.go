@@ -69,6 +69,10 @@ func (f invalidFile) entry() inventory.InvalidManifest {
 // stem returns the file's name without its extension.
 func (f invalidFile) stem() string { return strings.TrimSuffix(path.Base(f.path), path.Ext(f.path)) }
 
+func (f invalidFile) isNamedLikeManifest() bool {
+	return slices.Contains([]string{".yaml", ".yml", ".json", ".manifest"}, path.Ext(f.path))
+}
+
 // podNames returns the names of the pods for which the file may be meant. isWiped is set if the file is named like a manifest,
 // but is empty or has only NUL bytes, as after a failed write.
 func (f invalidFile) podNames() (names map[string]bool, isWiped bool) {
@@ -77,7 +81,7 @@ func (f invalidFile) podNames() (names map[string]bool, isWiped bool) {
 		names[mistake.Pod] = true
 		return names, false
 	}
-	isNamedLikeManifest := slices.Contains([]string{".yaml", ".yml", ".json", ".manifest"}, path.Ext(f.path))
+	isNamedLikeManifest := f.isNamedLikeManifest()
 	text := commentLine().ReplaceAll(f.content.Bytes, nil)
 	isCommentedOut := len(text) < len(f.content.Bytes) && len(bytes.Trim(text, "- \t\r\n")) == 0 // which stops the pod on purpose
 	isBinary := !isNamedLikeManifest && bytes.Contains(text, []byte{0})                          // such as an archive of manifests
@@ -109,6 +113,10 @@ func (r staticPodReader) matchInvalidFiles(
 			hasValid := slices.ContainsFunc(manifests.valid[pod], func(m staticManifest) bool { return !m.isRefused || file.releases == nil })
 			earlier, hasMatch := byPod[uid]
 			if observed == nil || hasValid || (hasMatch && entry.Outlived && !earlier.Outlived) {
+				continue
+			}
+			// A copy such as api.yaml.orig that no kubelet accepts cannot have started a pod since it was written.
+			if file.releases == nil && !file.isNamedLikeManifest() && !r.isNewerThanPod(file.content.Written, uid, observed) {
 				continue
 			}
 			name := strings.TrimSuffix(pod.Name, "-"+r.snap.Name)
@@ -153,16 +161,16 @@ func hasOnlyWordsOf(file, pod string) bool {
 	return len(words) > 0 && !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(wordsOf(pod), word) })
 }
 
-// matchReferences returns a manifest of each static pod whose manifests all refer to API objects, sorted by path. It ignores the
+// matchReferences returns the manifests that refer to API objects, sorted by path. It ignores the
 // feature gate that forbids this, because an archive must serve a question about any release and any setting.
 func (r staticPodReader) matchReferences(
 	manifests manifestFiles, uids map[node.Pod][]string, evidence inventory.Evidence,
 ) (all []inventory.InvalidManifest) {
 	for pod, copies := range manifests.valid {
-		if slices.ContainsFunc(copies, func(m staticManifest) bool { return m.references == nil }) {
+		m, runningUID := copies[0], "" // a kubelet runs the first of a pod's manifests that it accepts
+		if m.references == nil {
 			continue
 		}
-		m, runningUID := copies[0], ""
 		if candidates := uids[pod]; len(candidates) > 0 && evidence.Cgroups[candidates[0]] != nil {
 			runningUID = candidates[0]
 		}

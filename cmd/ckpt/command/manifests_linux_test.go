@@ -187,3 +187,19 @@ func TestWhoseManifestAnEmptyFileWas(t *testing.T) {
 		saysAlsoOfArchive(t, root, c.code, map[int]string{exitGood: "the kubelet stops static pods", exitBad: c.file + " is invalid"}[c.code])
 	}
 }
+
+func TestOldCopyWithAMistakeWasNoManifest(t *testing.T) {
+	n, root := controlPlaneOf(t, "1.35"), socketDir(t)
+	editManifest(n, "image: app", "image: 4")
+	n.Others[apiManifest+".orig"] = n.Others[apiManifest]
+	delete(n.Others, apiManifest)
+	n.Write(root)
+	setModTime(t, root+"/"+apiManifest+".orig", time.Unix(1, 0)) // older than the pod
+	saysAlsoOfArchive(t, root, exitGood, "the kubelet stops static pods")
+}
+
+// The kubelet takes the first file of a pod, so the backup would replace the running pod.
+func TestBackupDoesNotHideAReference(t *testing.T) {
+	root := withReference(t, "1.33", nil, func(n *fakenode.Node) { n.Others[apiManifest+".bak"] = controlPlaneOf(t, "1.33").Others[apiManifest] })
+	says(t, "verify --kubelet next --root "+root, exitBad, "api.yaml so that it refers to no API object")
+}
