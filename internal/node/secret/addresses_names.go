@@ -78,6 +78,11 @@ func v4In(name, separator string) (found []namedAddress) {
 			if address.IsPrivate() && end == len(numbers) {
 				break
 			}
+			// No node has an address from 224.0.0.0 on. Such numbers are in reverse order, as in many names from reverse DNS.
+			if address.Is4() && address.As4()[0] >= 224 {
+				o := address.As4()
+				address = netip.AddrFrom4([4]byte{o[3], o[2], o[1], o[0]})
+			}
 			if isPublicAddress(address) {
 				found = append(found, newNamedAddress(address, strings.Join(numbers, separator), separator))
 				break

@@ -43,6 +43,8 @@ var nodeNames = map[string]string{
 	"master1.44.7.8.9.nip.io":             "master1.203.0.113.1.nip.io",
 	"master10.44.7.8.9.nip.io":            "master10.203.0.113.1.nip.io",
 	"static.9.8.7.44.clients.example.com": "static.203.0.113.1.clients.example.com",
+	"static.230.8.7.44.example.com":       "static.203.0.113.1.example.com",
+	"ip-100-64-7-44":                      "ip-100-64-7-44",
 	"worker-10-44-7-8-9":                  "worker-203-0-113-1",
 	"ip-44-0-0-9-2026":                    "ip-203-0-113-1",
 	"ip-44-10-8-9-2xk4f":                  "ip-203-0-113-1-2xk4f",
