@@ -169,6 +169,9 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 		for _, row := range rowsToStart(job) {
 			printNote(cmd, row.Label+": "+row.Text)
 		}
+		if jobErr == nil && job.LeavesHarmfulStart() {
+			printNote(cmd, doNotStartYet)
+		}
 		for i, f := range result.Files {
 			if job.Plan.Refusal == repair.Loss && impact != nil && f.Steps != nil {
 				result.Files[i].Left = "left as it is, because --allow-loss is needed: " + strings.Join(impact, "; ")
@@ -202,7 +205,7 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 		fmt.Fprintln(out, text)
 	}
 	if jobErr == nil && job.LeavesHarmfulStart() {
-		fmt.Fprintln(out, "Do not start the kubelet yet, because its start could harm running pods. First follow the advice of ckpt verify.")
+		fmt.Fprintln(out, doNotStartYet)
 	}
 	return nil
 }
@@ -234,7 +237,10 @@ func choicesAfterRefusal(plan repair.Plan) (rows output.Rows) {
 	return rows
 }
 
-const nothingChanged = "Nothing was changed."
+const (
+	nothingChanged = "Nothing was changed."
+	doNotStartYet  = "Do not start the kubelet yet, because its start could harm running pods. First follow the advice of ckpt verify."
+)
 
 // whyNothingChanged returns the closing line of ckpt fix for a job that has changed nothing. There is such a line for a
 // dry run with work to do, and for an ordinary fix that has nothing to do or is refused. In all other cases the result is "".

@@ -87,6 +87,9 @@ func TestNarrowFixNamesTheRiskFromAnotherFile(t *testing.T) {
 						t.Errorf("before the %s run, the JSON has the impact %q, want %q", run, impact, rejection)
 					}
 					code, out, errs := runCkpt(strings.Fields(fix)...)
+					if code, _, notes := runCkpt(strings.Fields(fix + " -o json")...); code != exitBad || !strings.Contains(notes, "Do not start") {
+						t.Errorf("with JSON, fix exits with %d and notes %q, want 1 and the warning", code, notes)
+					}
 					endsWithWarning := regexp.MustCompile(`\nDo not start the kubelet yet.*\n$`).MatchString(out)
 					if code != exitBad || strings.Count(out+errs, rejection) != 1 || !endsWithWarning {
 						t.Errorf("the %s run exits with %d, want 1, the rejection once, and a last warning:\n%s%s", run, code, out, errs)

@@ -29,7 +29,7 @@ func (cmd commands) rewriteDeviceFile() []Action {
 	verify.freshPodList = len(withUnknownRequests) > 0 || hasPodList(cmd.Node) // a given list lacks the plugin's new pod
 	check := verify.stepToAsk("once the plugin has registered, check again and follow the new advice: ")
 	if cmd.Node.DeviceFileMayBeOlder { // if the kubelet has lost the entries too, it takes those devices to be free
-		check.note = "recreate only the pods that the file still lacks after the plugin's restart"
+		check.note = "the check names any pods that the file still lacks. Recreate only those, before the uncordon"
 		return underCordon(cmd.Node, restart, check)
 	}
 	check.note = "if the file does not come back, drain the node and check again. Uncordon the node once the answer is good"
