@@ -76,9 +76,7 @@ func (r *reader) readAllocatedPodNames() {
 		content, _ := r.files.root.ReadFile(r.files.pathInRoot(file), nil) // only for its permissions
 		everyUserMayRead := content.Public
 		for uid, pod := range state.Pods {
-			// In an archive, this file has zeros for an address in a pod's name, whereas the log directory has its substitute.
-			hasBetterName := r.snap.Collected && r.loggedPods[uid].Name != ""
-			if namespace, name := pod.Name(); name != "" && !hasBetterName {
+			if namespace, name := pod.Name(); name != "" {
 				r.snap.Pods[uid] = node.Pod{Namespace: namespace, Name: name}
 			}
 			if everyUserMayRead && hasEnvironment(pod) {

@@ -124,3 +124,7 @@ func TestMapOfLargeMachine(t *testing.T) {
 	}
 	golden(t, "testdata/map.txt", plain)
 }
+
+func TestExplainNamesThePodsInAFileOf138(t *testing.T) {
+	says(t, "explain --kind allocated ../../../testdata/kubelets/allocated/1.38/pod-claims.json", exitGood, "default/gpu-0")
+}

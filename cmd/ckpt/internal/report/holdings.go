@@ -80,9 +80,9 @@ type pluginCounts struct {
 	Free int `json:"free"`
 }
 
-// withNamesFromFiles returns a function that gives the name of a pod by its UID. If known has no name, it uses the one
-// that kubelets from 1.38 on store in allocated_pods_state, if that is among the decoded contents.
-func withNamesFromFiles(contents []any, known func(uid string) string) func(uid string) string {
+// withNamesFromFiles returns a function that gives the name of a pod by its UID. It uses the names that kubelets from
+// 1.38 on store in allocated_pods_state, if that is among the decoded contents, and otherwise calls fallback.
+func withNamesFromFiles(contents []any, fallback func(uid string) string) func(uid string) string {
 	stored := map[string]string{}
 	for _, content := range contents {
 		if c, ok := content.(*kubelet.AllocatedState); ok {
@@ -93,7 +93,7 @@ func withNamesFromFiles(contents []any, known func(uid string) string) func(uid 
 			}
 		}
 	}
-	return func(uid string) string { return cmp.Or(known(uid), stored[uid]) }
+	return func(uid string) string { return cmp.Or(stored[uid], fallback(uid)) }
 }
 
 // HoldingsOf merges what several state files assign, and arranges it in two ways: by container in the field Holders,
