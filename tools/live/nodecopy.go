@@ -47,6 +47,10 @@ func (c *nodeCopy) write() error {
 	cgroup("/", "", "")
 	// A node has this cgroup even if it has no pods. ckpt needs it to tell that a rejected pod is gone.
 	cgroup("/kubepods", "", "")
+	if len(c.Containers) == 0 {
+		put(cgroups+"/kubepods/cgroup.procs", "")
+		put(cgroups+"/kubepods/cgroup.events", "populated 0\n")
+	}
 	state, _ := (&node{dir: c.root, root: home}).managerState("cpu_manager_state")
 	pool, _ := state["defaultCpuSet"].(string)
 	for i, ctr := range c.Containers {
