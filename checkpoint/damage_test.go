@@ -376,6 +376,21 @@ func TestDamagedNamesOfAnExport(t *testing.T) {
 	}
 }
 
+func TestExportIsNotTakenForANewerVersion(t *testing.T) {
+	o := exporting(migrate.First[devices]("v2"), "v1", true)
+	file := fileOf(t, withNICs, o)
+	keyLikeAVersion := fileOf(t, devices{GPUs: map[string]string{"v3": "gpu-0"}}, o)
+	o.Version = followedBy(o.Version, "v3")
+	for _, damaged := range [][]byte{
+		bytes.Replace(file, []byte(`"v1":`), []byte(`"v3":`), 1),
+		bytes.Replace(keyLikeAVersion, []byte("checksums"), []byte("chXcksums"), 1),
+	} {
+		if got, _, err := loadText(t, damaged, o); err != nil || len(got.GPUs) != 1 {
+			t.Errorf("%s: got %v and the error %v, want the value of v2", damaged, got, err)
+		}
+	}
+}
+
 func TestFallingBackInState1(t *testing.T) {
 	file := readFile(t, "testdata/state1/state-legacy-json-v3/claims")
 	damaged := bytes.Replace(file, []byte(`"Bytes":7`), []byte(`"Bytes":8`), 1)

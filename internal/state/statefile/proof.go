@@ -95,15 +95,13 @@ func (f File) MayHaveHad(newer string, doc chain.Document) bool {
 		return false
 	}
 	// Deleted bytes can leave a header that looks as if it had never had another checksum. So look for the version itself.
-	rest := f.text
-	if _, afterDoc, found := bytes.Cut(f.text, doc.JSON); found {
-		rest = afterDoc
-	}
-	if bytes.Contains(rest, []byte(`"`+newer+`":`)) {
+	label := []byte(`"` + newer + `":`)
+	before, after := f.versionsAround(doc)
+	if bytes.Contains(after, label) {
 		return true
 	}
 	// If both versions have the same text, what was taken for doc may be the newer one. But one byte also turns v1 into v2.
-	if bytes.Contains(f.text, slices.Concat([]byte(`"`+newer+`":`), doc.JSON)) {
+	if bytes.HasSuffix(before, label) {
 		return !f.listsOnly(doc, newer)
 	}
 	// The damage that has hit doc may have removed the newer version too. Only an intact header rules that out.
@@ -120,6 +118,19 @@ func (f File) MayHaveHad(newer string, doc chain.Document) bool {
 	// The last checksum in the list is that of the newest version.
 	end := fmt.Sprint(sumOf(doc)) + endOfList
 	return !containsAlmost(f.header, "["+end) && !containsAlmost(f.header, ","+end)
+}
+
+// versionsAround returns the text before and after the JSON of doc. If that JSON is damaged, all text counts as after it. The text ends
+// before the export, because the old program's members can be named like versions.
+func (f File) versionsAround(doc chain.Document) (before, after []byte) {
+	before, after, found := bytes.Cut(f.text, doc.JSON)
+	if !found {
+		before, after = nil, f.text
+	}
+	if export := exportStart.FindIndex(after); export != nil {
+		after = after[:export[0]]
+	}
+	return before, after
 }
 
 // listsOnly reports whether the list of checksums has only that of doc, and is followed by a version with the given name.
