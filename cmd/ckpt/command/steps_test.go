@@ -240,3 +240,34 @@ func TestDamagedFileIsRepairedAfterTheDrain(t *testing.T) {
 	}
 	o.followAdvice()
 }
+
+// One edit does not make the user's change if an earlier file still supplies the field, or keys of it.
+func TestChangeIsMadeInEveryFileThatCounts(t *testing.T) {
+	const inDropIn, inMain = "apply your change: in /etc/kubelet.d/90-site.conf ", "apply your change: in /var/lib/kubelet/config.yaml "
+	const strict = `{"strict-cpu-reservation":"true"}`
+	for name, tt := range map[string]struct {
+		flags, dropIn, setting string
+		want                   []string
+	}{
+		"a removal":           {"", "cpuManagerPolicy: static", "cpuManagerPolicy=null", []string{inDropIn + "remove", inMain + "remove"}},
+		"a removal of a flag": {"--cpu-manager-policy=static", "", "cpuManagerPolicy=null", []string{"remove --cpu-manager-policy", inMain + "remove"}},
+		"a plain value":       {"", "cpuManagerPolicy: static", "cpuManagerPolicy=none", []string{inDropIn + "set"}},
+		"a map":               {"", "cpuManagerPolicyOptions: {}", "cpuManagerPolicyOptions=" + strict, []string{inDropIn + "set", inMain + "set"}},
+		"a map with all keys": {"", "cpuManagerPolicyOptions: {}", `cpuManagerPolicyOptions={"full-pcpus-only":"true",` + strict[1:], []string{inDropIn + "set"}},
+		"a map in a flag": {"--cpu-manager-policy-options=full-pcpus-only=true", "", "cpuManagerPolicyOptions=" + strict,
+			[]string{"set --cpu-manager-policy-options="}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newFakeNode(t)
+			n.Config["cpuManagerPolicyOptions"] = map[string]any{"full-pcpus-only": "false"}
+			n.LaunchWithFlags(tt.flags, tt.dropIn)
+			o := newOperator(n, []string{"--set", tt.setting})
+			said, _ := o.verify()
+			edits := slices.DeleteFunc(said.Fix, func(step string) bool { return !strings.HasPrefix(step, "apply your change") })
+			if !slices.EqualFunc(edits, tt.want, strings.Contains) {
+				t.Errorf("the edits are %q, want %q", edits, tt.want)
+			}
+			o.followAdvice()
+		})
+	}
+}

@@ -76,9 +76,10 @@ func (ed editor) setText(field, value string) Action {
 
 // remove returns the action that removes a field, or one key of it, from the file, flag or distribution setting that
 // sets it.
-func (ed editor) remove(field string) Action {
+func (ed editor) remove(field string) Action { return ed.removeAt(ed.placeOf(field), field) }
+
+func (ed editor) removeAt(place config.Place, field string) Action {
 	const removal = "null" // as in --set FIELD=null
-	place := ed.placeOf(field)
 	a, where := editAction(ed.Node, RemoveConfig, place, field, removal)
 	switch group, key, nested := place.Split(field); {
 	case isBottlerocketSetting(ed.Node, a):
@@ -220,13 +221,43 @@ func (ed editor) settingActions(others []Action) (actions []Action) {
 		if isOverridden || anySetsField(others, field) || nodeHasValue {
 			continue
 		}
-		switch {
-		case isFlag:
+		if isFlag {
 			actions = append(actions, ed.setFlag(field, value))
-		case isRemoval(setting):
-			actions = append(actions, ed.remove(field))
-		default:
-			actions = append(actions, ed.setText(field, value))
+		} else {
+			actions = append(actions, ed.changeField(setting)...)
+		}
+	}
+	return actions
+}
+
+// changeField returns the actions for a --set that names a field. One edit is normally enough. But a removal uncovers the value of
+// an earlier file, and the kubelet merges a drop-in's map with the earlier ones. The edit is then repeated in those files.
+func (ed editor) changeField(setting string) (actions []Action) {
+	field, value, _ := strings.Cut(setting, "=")
+	var a Action
+	switch isMapOrList := strings.IndexAny(value, "{[") == 0; {
+	case isRemoval(setting):
+		a = ed.remove(field)
+	case isMapOrList:
+		a = ed.set(field, value)
+	default:
+		return []Action{ed.setText(field, value)}
+	}
+	actions = []Action{a}
+	source, release := ed.Node.OwnSource, ed.Start.Release
+	for _, place := range source.OverriddenPlaces(field) {
+		source = source.Edited([]config.Edit{*a.edit}, []string{release})
+		if source.Has(setting, release) {
+			break
+		}
+		if isRemoval(setting) {
+			a = ed.removeAt(place, field)
+		} else {
+			a = ed.setAt(place, field, value)
+		}
+		// Several files can be generated from the same settings.
+		if !slices.ContainsFunc(actions, func(other Action) bool { return other.File == a.File && other.Flag == a.Flag }) {
+			actions = append(actions, a)
 		}
 	}
 	return actions

@@ -289,7 +289,9 @@ func (an answerer) notesOnPlannedChange() (notes []string) {
 	if route := an.Node.EditRoute(); route.Delivery == "" && slices.ContainsFunc(edits, an.edit.editsSource) {
 		notes = addOnce(notes, route.Note) // such an edit disrupts the node by itself
 	}
-	flagEdits := filter(edits, func(a Action) bool { return an.Node.Source.Place(a.Field).Flag != "" })
+	flagEdits := filter(edits, func(a Action) bool {
+		return a.edit != nil && a.edit.Place.Flag != "" && an.Node.Source.Place(a.Field).Flag != ""
+	})
 	for _, a := range withEditedFlags(flagEdits) {
 		notes = append(notes, "a flag overrides the configuration file: "+a.Text)
 	}
