@@ -96,7 +96,9 @@ func (o *operator) followAdvice() {
 		if strings.Contains(fmt.Sprint(said.Costs), "Talos deletes") && o.Others["sys/fs/cgroup/cgroup.controllers"] == "" {
 			return // the loss was announced, and a node without cgroups cannot show that it is over
 		}
-		o.question = withoutFlag(o.question, "--set") // which the actions have applied
+		if !slices.ContainsFunc(withoutAlternatives(said.Actions), isPluginRestart) { // those steps leave the change to the next advice
+			o.question = withoutFlag(o.question, "--set") // which the actions have applied
+		}
 		o.restartKubelet()
 		if oldCPUPolicy == "none" && o.policyIn(fakenode.CPUFile) == "static" {
 			o.kubeletRuns = false // a real kubelet would pin the running pods, which the fake node cannot do

@@ -104,6 +104,8 @@ func isCheckOfDevices(a assess.Action) bool {
 
 func isCordon(a assess.Action) bool { return strings.HasPrefix(a.Run, "kubectl cordon ") }
 
+func isPluginRestart(a assess.Action) bool { return a.Kind == assess.RestartPlugin }
+
 func isStart(a assess.Action) bool {
 	return a.Kind == assess.RestartService || (a.Kind == assess.StartService && a.Run == "")
 }
@@ -116,7 +118,8 @@ func withoutAlternatives(actions []assess.Action) []assess.Action {
 func (o *operator) requireGuardedStarts(said advice) {
 	steps := slices.DeleteFunc(withoutAlternatives(said.Actions), isCordon)
 	for i, a := range steps {
-		if isCheck(a) && strings.Contains(a.Run, "--set") {
+		asksAgain := i > 0 && isPluginRestart(steps[i-1]) // the user's change has not been made yet, and no start follows
+		if isCheck(a) && strings.Contains(a.Run, "--set") && !asksAgain {
 			o.T.Errorf("%q is not about the real node:\n%s", a.Run, &o.log)
 		}
 		if i == 0 || !isStart(a) {
@@ -269,5 +272,16 @@ func TestChangeIsMadeInEveryFileThatCounts(t *testing.T) {
 			}
 			o.followAdvice()
 		})
+	}
+}
+
+// The user's change comes after the device file is back, so the check must still ask about it.
+func TestCheckAfterPluginRestartRepeatsTheChange(t *testing.T) {
+	o := trialOperator(t, "../../../testdata/trials/210102-017-2", true)
+	o.question = append(o.question, "--set", "maxPods=200")
+	o.followAdvice()
+	_, afterRestart, _ := strings.Cut(o.log.String(), "restart one device plugin")
+	if !strings.Contains(afterRestart, "ckpt verify --set maxPods=200") || !strings.Contains(afterRestart, "set maxPods: 200") {
+		t.Errorf("want a check with --set after the plugin's restart, and then the edit:\n%s", &o.log)
 	}
 }
