@@ -218,13 +218,16 @@ func (l *loader) applyFlags(flags map[string]any) error {
 }
 
 // applyTo makes the change in tree, a decoded configuration. A change of a top-level field replaces the whole field. A change of a
-// key within a field leaves the other keys as they are.
+// key within a field leaves the other keys as they are. If it removes the last key, the field is removed too.
 func (c change) applyTo(tree map[string]any) {
 	// A merge patch would keep the old keys of a map, so remove the old field first.
 	if len(c.path) == 1 {
 		delete(tree, c.path[0])
 	}
 	mergePatch(tree, c.asPatch())
+	if group, isMap := tree[c.path[0]].(map[string]any); isMap && len(group) == 0 && c.value == nil {
+		delete(tree, c.path[0])
+	}
 }
 
 // splitChanges divides the source's changes by where an operator would make them. ofMain are those that belong in the

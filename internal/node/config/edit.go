@@ -79,7 +79,7 @@ func (c change) overlaps(other change) bool {
 }
 
 // edited returns a copy of the file with the changes applied, as JSON. A file that cannot be decoded is returned
-// unchanged. If a change removes the last key of a top-level field, the field is removed too.
+// unchanged.
 func (f File) edited(changes []change) File {
 	if len(changes) == 0 {
 		return f
@@ -90,11 +90,6 @@ func (f File) edited(changes []change) File {
 	}
 	for _, c := range changes {
 		c.applyTo(tree)
-		group, isMap := tree[c.path[0]].(map[string]any)
-		removedLastKey := c.value == nil && isMap && len(group) == 0
-		if removedLastKey {
-			delete(tree, c.path[0])
-		}
 	}
 	if blob, err := json.Marshal(tree); err == nil {
 		f.Bytes = blob

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 	kjson "sigs.k8s.io/json"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/recent"
 )
@@ -185,7 +186,8 @@ func (l *loader) loadFiles(s *Source, mainChanges []change) error {
 // applyOverrides applies changes to the configuration after the files and flags of s were loaded, so that the changes
 // win over both. A field that a change removes gets its default again.
 func (l *loader) applyOverrides(changes []change, s *Source) error {
-	if err := l.applyChanges(changes); err != nil {
+	withThresholds := collections.MapSlice(changes, func(c change) change { return l.withDefaultThresholds(c, s) })
+	if err := l.applyChanges(withThresholds); err != nil {
 		return err
 	}
 	// A kubelet treats a zero in some fields of a file as unset, and uses the default. A zero in a flag stays zero. So
@@ -207,6 +209,26 @@ func (l *loader) applyOverrides(changes []change, s *Source) error {
 		l.checkGates(badGates, l.flagGates)
 	}
 	return nil
+}
+
+// withDefaultThresholds turns the removal of evictionHard, or of a key of it, into a change to the default. A kubelet fills in
+// those defaults with its main file, so setDefaults does not bring them back. Other changes are returned as they are.
+func (l *loader) withDefaultThresholds(c change, s *Source) change {
+	if c.value != nil || c.path[0] != "evictionHard" || s.Main == nil {
+		return c
+	}
+	mainOnly := Source{Main: s.Main, Part: s.Part, changes: []change{c}}
+	defaults := mainOnly.Config().In(l.release).EvictionHard
+	if len(c.path) == 1 {
+		c.value = defaults
+		return c
+	}
+	key := c.path[1]
+	flagStays := s.Line.KeptItems("--eviction-hard", key) != nil // it replaces the whole map
+	if threshold, hasDefault := defaults[key]; hasDefault && !flagStays {
+		c.value = threshold
+	}
+	return c
 }
 
 // completeFields finishes a configuration that has only fields, and no files or flags to load: it fills in the defaults

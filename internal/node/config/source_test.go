@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -89,6 +90,37 @@ func TestChange(t *testing.T) {
 	} {
 		if err := s.Change(setting, []string{"1.37"}); err == nil || err.Error() != want {
 			t.Errorf("%s: %v, want %s", setting, err, want)
+		}
+	}
+}
+
+func TestRemovedThresholdGetsItsDefault(t *testing.T) {
+	const (
+		whole, key = "evictionHard=null", "evictionHard.memory.available=null"
+		memory     = "evictionHard: {memory.available: 1Gi}"
+		both       = "evictionHard: {memory.available: 1Gi, nodefs.available: 5%}"
+	)
+	for _, tt := range []struct{ flags, main, dropIn, setting, want string }{
+		{"", memory, "", whole, "100Mi"},
+		{"", memory, "", key, "100Mi"},
+		{"", both, "", key, ""},
+		{"", memory, both, whole, "100Mi"},
+		{"", "", both, key, "100Mi"},
+		{"", both, memory, key, ""},
+		{"--eviction-hard=memory.available<1Gi", both, "", whole, "100Mi"},
+		{"--eviction-hard=memory.available<1Gi", "", "", key, "100Mi"},
+		{"--eviction-hard=memory.available<1Gi,nodefs.available<5%", "", "", key, ""},
+	} {
+		line, err := ParseLine(tt.flags)
+		s := Source{Line: line, Main: &File{Name: "c", Bytes: []byte(head + tt.main)},
+			Dir: &File{Name: "d"}, DropIns: []File{{Name: "d/1.conf", Bytes: []byte(head + tt.dropIn)}}}
+		if err := errors.Join(err, s.Change(tt.setting, nil)); err != nil {
+			t.Fatal(err)
+		}
+		for _, release := range []string{"1.31", "1.37"} {
+			if got := s.Config().In(release).EvictionHard["memory.available"]; got != tt.want {
+				t.Errorf("%+v: kubelet %s has the threshold %q", tt, release, got)
+			}
 		}
 	}
 }
