@@ -275,6 +275,22 @@ func TestChangeIsMadeInEveryFileThatCounts(t *testing.T) {
 	}
 }
 
+func TestRemovalLeavesAFileWithoutTheFieldAlone(t *testing.T) {
+	wantAnswer(t, fakenode.Situation{Args: "--set evictionHard.memory.available=null --set cpuManagerPolicy=none", Make: func(n *fakenode.Node) {
+		delete(n.Config, "evictionHard")
+		n.LaunchWithFlags("", "evictionHard: {memory.available: 200Mi}")
+	}}, "90-site.conf under evictionHard remove", "config.yaml under evictionHard")
+}
+
+// nodeadm writes its own defaults into the main file, so a new node would have the field again.
+func TestRemovalLeavesGeneratedFilesAlone(t *testing.T) {
+	wantAnswer(t, fakenode.Situation{Args: "--set maxPods=null --set cpuManagerPolicy=none", Make: func(n *fakenode.Node) {
+		n.Config["maxPods"] = 58
+		launchByEKS(true)(n)
+		n.Others["etc/kubernetes/kubelet/config.json.d/90-site.conf"] = emptyConfig + "maxPods: 90"
+	}}, "90-site.conf remove maxPods", "user data remove")
+}
+
 // The user's change comes after the device file is back, so the check must still ask about it.
 func TestCheckAfterPluginRestartRepeatsTheChange(t *testing.T) {
 	o := trialOperator(t, "../../../testdata/trials/210102-017-2", true)

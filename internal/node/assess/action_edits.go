@@ -230,34 +230,23 @@ func (ed editor) settingActions(others []Action) (actions []Action) {
 	return actions
 }
 
-// changeField returns the actions for a --set that names a field. One edit is normally enough. But a removal uncovers the value of
-// an earlier file, and the kubelet merges a drop-in's map with the earlier ones. The edit is then repeated in those files.
-func (ed editor) changeField(setting string) (actions []Action) {
+// changeField returns the actions for a --set that names a field. One edit is normally enough, but earlier files can still supply
+// the field, or keys of it. Generated files are left alone, because what they supply may be the distribution's own default.
+func (ed editor) changeField(setting string) []Action {
 	field, value, _ := strings.Cut(setting, "=")
-	var a Action
-	switch isMapOrList := strings.IndexAny(value, "{[") == 0; {
-	case isRemoval(setting):
-		a = ed.remove(field)
-	case isMapOrList:
-		a = ed.set(field, value)
-	default:
-		return []Action{ed.setText(field, value)}
+	var first Action
+	if isRemoval(setting) {
+		first = ed.remove(field)
+	} else {
+		first = ed.setText(field, value)
 	}
-	actions = []Action{a}
-	source, release := ed.Node.OwnSource, ed.Start.Release
-	for _, place := range source.OverriddenPlaces(field) {
-		source = source.Edited([]config.Edit{*a.edit}, []string{release})
-		if source.Has(setting, release) {
-			break
-		}
-		if isRemoval(setting) {
-			a = ed.removeAt(place, field)
+	actions := []Action{first}
+	isOwnFile := func(file string) bool { return !ed.Node.IsGenerated(file) }
+	for _, file := range ed.Node.OwnSource.FilesToRepeat(*first.edit, ed.Start.Release, isOwnFile) {
+		if place := (config.Place{File: file}); isRemoval(setting) {
+			actions = append(actions, ed.removeAt(place, field))
 		} else {
-			a = ed.setAt(place, field, value)
-		}
-		// Several files can be generated from the same settings.
-		if !slices.ContainsFunc(actions, func(other Action) bool { return other.File == a.File && other.Flag == a.Flag }) {
-			actions = append(actions, a)
+			actions = append(actions, ed.setAt(place, field, value))
 		}
 	}
 	return actions

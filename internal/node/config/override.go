@@ -36,6 +36,37 @@ func (s Source) CanOverride(e Edit, to Place, release string) bool {
 	return reflect.DeepEqual(want.valueOf(name), got.valueOf(name))
 }
 
+// FilesToRepeat returns the other files in which an edit has to be made too, the last one first. A removal uncovers the value of
+// an earlier file, and a drop-in's map is merged with the earlier ones. Only files for which canEdit is true are considered.
+func (s Source) FilesToRepeat(e Edit, release string, canEdit func(file string) bool) (files []string) {
+	if isPlainValue := e.Value != "null" && strings.IndexAny(e.Value, "{[") != 0; isPlainValue {
+		return nil
+	}
+	edits := []Edit{e}
+	name, key, _ := strings.Cut(e.Field, ".")
+	for _, f := range slices.Backward(s.Files()) {
+		isMain := s.Main != nil && f.Name == s.Main.Name // it also supplies the defaults
+		if f.Name != e.Place.File && canEdit(f.Name) && (isMain || f.setsField(name, key)) {
+			edits = append(edits, Edit{Place: Place{File: f.Name}, Field: e.Field, Value: e.Value})
+		}
+	}
+	valueAfter := func(edits []Edit) any {
+		c := s.Edited(edits, []string{release}).Config().In(release)
+		if c.Unreadable { // the value is only that of the files before the fault
+			return nil
+		}
+		return c.valueOf(name)
+	}
+	want := valueAfter(edits)
+	for i := 1; i < len(edits); i++ {
+		withoutIt := slices.Concat(edits[:i], edits[i+1:])
+		if !reflect.DeepEqual(valueAfter(withoutIt), want) {
+			files = append(files, edits[i].Place.File)
+		}
+	}
+	return files
+}
+
 // InitialValue returns the value for [Edit.Initial], with which a new flag keeps the other keys of the files. It is "" unless
 // the edit sets one key in a flag that replaces a whole map.
 func (s Source) InitialValue(e Edit, release string) string {

@@ -46,22 +46,6 @@ func (s *Source) Place(field string) Place {
 	return Place{}
 }
 
-// OverriddenPlaces returns the files that [Source.Place] overrides for a field, the last one first. These are the drop-ins that set
-// the field, and the main file, which also supplies the field's default.
-func (s *Source) OverriddenPlaces(field string) (places []Place) {
-	name, key, _ := strings.Cut(field, ".")
-	for _, f := range slices.Backward(s.DropIns) {
-		if f.setsField(name, key) {
-			places = append(places, Place{File: f.Name})
-		}
-	}
-	if s.Main != nil {
-		places = append(places, Place{File: s.Main.Name})
-	}
-	deciding := s.Place(field)
-	return slices.DeleteFunc(places, func(p Place) bool { return p == deciding })
-}
-
 // setsFlag reports whether the line has a flag, named without dashes. If the flag is feature-gates and gate is not
 // empty, the flag counts only if it names that gate, because it leaves all other gates as they are.
 func (l Line) setsFlag(flag, gate string) bool {
