@@ -289,6 +289,7 @@ func (an answerer) notesOnPlannedChange() (notes []string) {
 	if route := an.Node.EditRoute(); route.Delivery == "" && slices.ContainsFunc(edits, an.edit.editsSource) {
 		notes = addOnce(notes, route.Note) // such an edit disrupts the node by itself
 	}
+	// The notes are for flags that the kubelet has now. The edits can also add a flag, or repeat the change in a file.
 	flagEdits := filter(edits, func(a Action) bool {
 		return a.edit != nil && a.edit.Place.Flag != "" && an.Node.Source.Place(a.Field).Flag != ""
 	})

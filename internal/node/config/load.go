@@ -212,7 +212,7 @@ func (l *loader) applyOverrides(changes []change, s *Source) error {
 }
 
 // withDefaultThresholds turns the removal of evictionHard, or of a key of it, into a change to the default. A kubelet fills in
-// those defaults with its main file, so setDefaults does not bring them back. Other changes are returned as they are.
+// the default thresholds only when it loads its main file, so setDefaults does not bring them back.
 func (l *loader) withDefaultThresholds(c change, s *Source) change {
 	if c.value != nil || c.path[0] != "evictionHard" || s.Main == nil {
 		return c
@@ -224,7 +224,7 @@ func (l *loader) withDefaultThresholds(c change, s *Source) change {
 		return c
 	}
 	key := c.path[1]
-	flagStays := s.Line.KeptItems("--eviction-hard", key) != nil // it replaces the whole map
+	flagStays := s.Line.KeptItems("--eviction-hard", key) != nil // a flag with other keys hides all defaults
 	if threshold, hasDefault := defaults[key]; hasDefault && !flagStays {
 		c.value = threshold
 	}

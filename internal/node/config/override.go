@@ -36,8 +36,8 @@ func (s Source) CanOverride(e Edit, to Place, release string) bool {
 	return reflect.DeepEqual(want.valueOf(name), got.valueOf(name))
 }
 
-// FilesToRepeat returns the other files in which an edit has to be made too, the last one first. A removal uncovers the value of
-// an earlier file, and a drop-in's map is merged with the earlier ones. Only files for which canEdit is true are considered.
+// FilesToRepeat returns the other files that need the same edit for it to take effect. A removal uncovers the value of an earlier
+// file. A map in a drop-in keeps the keys of earlier files. Only files for which canEdit is true are considered.
 func (s Source) FilesToRepeat(e Edit, release string, canEdit func(file string) bool) (files []string) {
 	if isPlainValue := e.Value != "null" && strings.IndexAny(e.Value, "{[") != 0; isPlainValue {
 		return nil
@@ -45,14 +45,14 @@ func (s Source) FilesToRepeat(e Edit, release string, canEdit func(file string) 
 	edits := []Edit{e}
 	name, key, _ := strings.Cut(e.Field, ".")
 	for _, f := range slices.Backward(s.Files()) {
-		isMain := s.Main != nil && f.Name == s.Main.Name // it also supplies the defaults
+		isMain := s.Main != nil && f.Name == s.Main.Name // if it lacks the field, it supplies the default
 		if f.Name != e.Place.File && canEdit(f.Name) && (isMain || f.setsField(name, key)) {
 			edits = append(edits, Edit{Place: Place{File: f.Name}, Field: e.Field, Value: e.Value})
 		}
 	}
 	valueAfter := func(edits []Edit) any {
 		c := s.Edited(edits, []string{release}).Config().In(release)
-		if c.Unreadable { // the value is only that of the files before the fault
+		if c.Unreadable { // loading has stopped at a fault, so the value is incomplete
 			return nil
 		}
 		return c.valueOf(name)

@@ -120,8 +120,8 @@ func (f File) MayHaveHad(newer string, doc chain.Document) bool {
 	return !containsAlmost(f.header, "["+end) && !containsAlmost(f.header, ","+end)
 }
 
-// versionsAround returns the text before and after the JSON of doc. If that JSON is damaged, all text counts as after it. The text ends
-// before the export, because the old program's members can be named like versions.
+// versionsAround returns the text before and after the JSON of doc. If the file lacks that JSON, after begins at the start of the file.
+// after ends at the export, because the old program's members can be named like versions.
 func (f File) versionsAround(doc chain.Document) (before, after []byte) {
 	before, after, found := bytes.Cut(f.text, doc.JSON)
 	if !found {
