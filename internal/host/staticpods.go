@@ -91,7 +91,8 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 	if dirState == inventory.DirRead { // otherwise a file that was not read may have a valid manifest for the same pod
 		static.Invalid = slices.Concat(r.matchReferences(manifests, uids, evidence), r.matchInvalidFiles(manifests, uids, evidence))
 	}
-	r.addUnreadManifests(&static, manifests, uids, evidence)
+	static.Invalid = append(static.Invalid, skippedFiles(manifests, static.Invalid)...)
+	static.Unread = r.unreadManifests(manifests, uids, evidence)
 	slices.SortFunc(static.Specs, func(a, b inventory.Spec) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Namespace, b.Namespace))
 	})
@@ -293,13 +294,10 @@ func (r staticPodReader) parseManifests(paths []string) (manifestFiles, inventor
 	return found, dirState
 }
 
-// addUnreadManifests adds the manifests that no kubelet has read since their edit: to static.Invalid if they have a mistake, and
-// otherwise to static.Unread.
-func (r staticPodReader) addUnreadManifests(
-	static *inventory.StaticPods, manifests manifestFiles, uids map[node.Pod][]string, evidence inventory.Evidence,
-) {
+// unreadManifests returns the sorted paths of the valid manifests that no kubelet has read since their edit.
+func (r staticPodReader) unreadManifests(manifests manifestFiles, uids map[node.Pod][]string, evidence inventory.Evidence) (paths []string) {
 	if !r.snap.Live || r.snap.Kubelet.Running { // the times in a copy mean nothing, and a running kubelet reads each edit
-		return
+		return nil
 	}
 	started := lastStart(r.files)
 	for pod, copies := range manifests.valid {
@@ -307,19 +305,12 @@ func (r staticPodReader) addUnreadManifests(
 			candidates := uids[pod] // a running pod comes first
 			hasNewerPod := len(candidates) > 0 && !r.isNewerThanPod(m.written, candidates[0], evidence.Cgroups[candidates[0]])
 			if m.written.After(started) && !hasNewerPod {
-				static.Unread = append(static.Unread, secret.Path(m.path))
+				paths = append(paths, secret.Path(m.path))
 			}
 		}
 	}
-	slices.Sort(static.Unread)
-	for _, file := range manifests.invalid {
-		_, isMistake := errors.AsType[inventory.MistakeError](file.err)
-		entry := file.entry()
-		isListed := slices.ContainsFunc(static.Invalid, func(m inventory.InvalidManifest) bool { return m.File == entry.File })
-		if isMistake && file.content.Written.After(started) && !isListed {
-			static.Invalid = append(static.Invalid, entry)
-		}
-	}
+	slices.Sort(paths)
+	return paths
 }
 
 // isNewerThanPod reports whether a manifest was written after a container of the pod with this UID was created. observed is

@@ -17,6 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/charset"
 	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
@@ -63,14 +64,34 @@ var (
 
 // entry returns what the snapshot records of the file, apart from its pod.
 func (f invalidFile) entry() inventory.InvalidManifest {
-	return inventory.InvalidManifest{File: secret.Path(f.path), Why: secret.Text(f.err.Error()), Releases: f.releases}
+	why, _, _ := strings.Cut(f.err.Error(), " of type: ") // the error for a key such as null goes on to quote the key's whole value
+	return inventory.InvalidManifest{File: secret.Path(f.path), Why: secret.Text(why), Releases: f.releases}
 }
 
 // stem returns the file's name without its extension.
 func (f invalidFile) stem() string { return strings.TrimSuffix(path.Base(f.path), path.Ext(f.path)) }
 
-func (f invalidFile) isNamedLikeManifest() bool {
-	return slices.Contains([]string{".yaml", ".yml", ".json", ".manifest"}, path.Ext(f.path))
+func isNamedLikeManifest(file string) bool {
+	return slices.Contains([]string{".yaml", ".yml", ".json", ".manifest"}, path.Ext(file))
+}
+
+// isCommentedOut reports whether the file has only comments, which is a way to stop its pod on purpose.
+func (f invalidFile) isCommentedOut() bool {
+	text := charset.Decode(f.content.Bytes)
+	rest := commentLine().ReplaceAll(text, nil)
+	return len(rest) < len(text) && len(bytes.Trim(rest, "- \t\r\n")) == 0
+}
+
+// skippedFiles returns the invalid files that are named like a manifest, apart from those that listed has already.
+func skippedFiles(manifests manifestFiles, listed []inventory.InvalidManifest) (skipped []inventory.InvalidManifest) {
+	for _, file := range manifests.invalid {
+		entry := file.entry()
+		isListed := slices.ContainsFunc(listed, func(m inventory.InvalidManifest) bool { return m.File == entry.File && m.References == nil })
+		if isNamedLikeManifest(file.path) && !file.isCommentedOut() && !isListed {
+			skipped = append(skipped, entry)
+		}
+	}
+	return skipped
 }
 
 // podNames returns the names of the pods for which the file may be meant. isWiped is set if the file is named like a manifest,
@@ -81,17 +102,15 @@ func (f invalidFile) podNames() (names map[string]bool, isWiped bool) {
 		names[mistake.Pod] = true
 		return names, false
 	}
-	isNamedLikeManifest := f.isNamedLikeManifest()
 	text := commentLine().ReplaceAll(f.content.Bytes, nil)
-	isCommentedOut := len(text) < len(f.content.Bytes) && len(bytes.Trim(text, "- \t\r\n")) == 0 // which stops the pod on purpose
-	isBinary := !isNamedLikeManifest && bytes.Contains(text, []byte{0})                          // such as an archive of manifests
-	if isCommentedOut || isBinary {
+	isBinary := !isNamedLikeManifest(f.path) && bytes.Contains(text, []byte{0}) // such as an archive of manifests
+	if f.isCommentedOut() || isBinary {
 		return nil, false
 	}
 	for _, match := range nameField().FindAllSubmatch(text, -1) {
 		names[string(match[1])] = true
 	}
-	return names, isNamedLikeManifest && len(bytes.Trim(text, "\x00 \t\r\n")) == 0
+	return names, isNamedLikeManifest(f.path) && len(bytes.Trim(text, "\x00 \t\r\n")) == 0
 }
 
 // matchInvalidFiles returns the running static pods that have an invalid manifest and no valid one, sorted by UID. uids are the
@@ -116,7 +135,7 @@ func (r staticPodReader) matchInvalidFiles(
 				continue
 			}
 			// A copy such as api.yaml.orig that no kubelet accepts cannot have started a pod since it was written.
-			if file.releases == nil && !file.isNamedLikeManifest() && !r.isNewerThanPod(file.content.Written, uid, observed) {
+			if file.releases == nil && !isNamedLikeManifest(file.path) && !r.isNewerThanPod(file.content.Written, uid, observed) {
 				continue
 			}
 			name := strings.TrimSuffix(pod.Name, "-"+r.snap.Name)
@@ -163,21 +182,29 @@ func hasOnlyWordsOf(file, pod string) bool {
 
 // matchReferences returns the manifests that refer to API objects, sorted by path. It ignores the
 // feature gate that forbids this, because an archive must serve a question about any release and any setting.
+//
+// A pod can have several manifests, such as api.yaml and api.bak. A kubelet runs one that it accepts, so the pod is lost only
+// if all have references. A backup is left out if another file is named like a manifest, or has no references.
 func (r staticPodReader) matchReferences(
 	manifests manifestFiles, uids map[node.Pod][]string, evidence inventory.Evidence,
 ) (all []inventory.InvalidManifest) {
+	// StartedAsConfigured is false if the caller has replaced the node's own feature gates.
+	isRefusedByOwnKubelet := r.snap.Kubelet.StartedAsConfigured && inventory.RefusesAPIReferences(r.snap.InstalledSettings())
 	for pod, copies := range manifests.valid {
-		m, runningUID := copies[0], "" // a kubelet runs the first of a pod's manifests that it accepts
-		if m.references == nil {
-			continue
+		allRefer := !slices.ContainsFunc(copies, func(m staticManifest) bool { return m.references == nil })
+		original := max(0, slices.IndexFunc(copies, func(m staticManifest) bool { return isNamedLikeManifest(m.path) }))
+		for i, m := range copies {
+			podDependsOnIt := allRefer && i == original
+			if m.references == nil || !(podDependsOnIt || isNamedLikeManifest(m.path)) {
+				continue
+			}
+			entry := inventory.InvalidManifest{File: secret.Path(m.path), References: m.references,
+				Outlived: isRefusedByOwnKubelet && r.hasStartedWith(m.written)}
+			if candidates := uids[pod]; podDependsOnIt && len(candidates) > 0 && evidence.Cgroups[candidates[0]] != nil {
+				entry.Pod = candidates[0]
+			}
+			all = append(all, entry)
 		}
-		if candidates := uids[pod]; len(candidates) > 0 && evidence.Cgroups[candidates[0]] != nil {
-			runningUID = candidates[0]
-		}
-		// StartedAsConfigured is false if the caller has replaced the node's own feature gates.
-		isRefusedByOwnKubelet := r.snap.Kubelet.StartedAsConfigured && inventory.RefusesAPIReferences(r.snap.InstalledSettings())
-		all = append(all, inventory.InvalidManifest{Pod: runningUID, File: secret.Path(m.path), References: m.references,
-			Outlived: isRefusedByOwnKubelet && r.hasStartedWith(m.written)})
 	}
 	slices.SortFunc(all, func(a, b inventory.InvalidManifest) int { return strings.Compare(a.File, b.File) })
 	return all

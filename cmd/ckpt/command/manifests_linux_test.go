@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"os"
 	"strings"
 	"testing"
@@ -124,6 +125,7 @@ func TestMistakeInAManifest(t *testing.T) {
 	for _, c := range []struct{ old, replacement, why string }{
 		{"image: app", "image: app, volumeMounts: [{name: audit, mountPath: /a}]", `names the volume "audit"`},
 		{"image: app", "image: app, env: [{name: A, value: 4}]", "spec.containers[0].env[0].value must be a string"},
+		{"spec: {", "spec: {volumes: [{name: a}, {name: a}], ", "spec.volumes[1] has the same name as an earlier volume"},
 		{"name: api", "name: API", "metadata.name is not a valid name"},
 		{"name: api", "", "metadata.name is missing"},
 	} {
@@ -198,8 +200,109 @@ func TestOldCopyWithAMistakeWasNoManifest(t *testing.T) {
 	saysAlsoOfArchive(t, root, exitGood, "the kubelet stops static pods")
 }
 
-// The kubelet takes the first file of a pod, so the backup would replace the running pod.
-func TestBackupDoesNotHideAReference(t *testing.T) {
-	root := withReference(t, "1.33", nil, func(n *fakenode.Node) { n.Others[apiManifest+".bak"] = controlPlaneOf(t, "1.33").Others[apiManifest] })
-	says(t, "verify --kubelet next --root "+root, exitBad, "api.yaml so that it refers to no API object")
+// A kubelet runs one of the manifests that it accepts.
+func TestPodWithSeveralManifests(t *testing.T) {
+	for name, c := range map[string]struct {
+		refers         map[string]bool // by the name of the file
+		code           int
+		want, unwanted string
+	}{
+		"only the backup refers": {map[string]bool{"api.bak": true, "api.yaml": false}, exitGood, "will start", "api.bak"},
+		"only the manifest refers": {map[string]bool{"api.yaml": true, "api.yaml.bak": false}, exitGood,
+			"will skip the manifest /" + apiManifest, refusesPod},
+		"both refer":         {map[string]bool{"api.bak": true, "api.yaml": true}, exitBad, "api.yaml so that it refers to no API object", "api.bak"},
+		"only backups exist": {map[string]bool{"api.bak": true, "api.old": true}, exitBad, "api.bak so that it refers to no API object", "api.old"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			root := withReference(t, "1.33", nil, func(n *fakenode.Node) {
+				texts := map[bool]string{true: n.Others[apiManifest], false: controlPlaneOf(t, "1.33").Others[apiManifest]}
+				delete(n.Others, apiManifest)
+				for file, refers := range c.refers {
+					n.Others[manifestDir+file] = texts[refers]
+				}
+			})
+			for _, node := range []string{"--root " + root, collected(t, root)} {
+				says(t, "verify --kubelet next "+node, c.code, c.want)
+				saysNot(t, "verify --kubelet next "+node, c.unwanted)
+			}
+		})
+	}
+}
+
+func TestBackupWithAReferenceDoesNotBlockARepair(t *testing.T) {
+	n, root := pinnedControlPlane(t), t.TempDir()
+	n.Others[manifestDir+"api.bak"] = strings.Replace(n.Others[apiManifest], "spec: {", "spec: {serviceAccountName: api, ", 1)
+	n.Files[fakenode.CPUFile] = []byte{}
+	n.Write(root)
+	says(t, "fix --yes --root "+root, exitGood, "wrote cpu_manager_state")
+}
+
+// withOldFile returns the root of a node whose running kubelet has started with one more file among its manifests.
+func withOldFile(t *testing.T, name, text string) (root string) {
+	n, root := controlPlaneOf(t, "1.35"), socketDir(t)
+	n.Others[manifestDir+name] = text
+	n.Write(root)
+	setModTime(t, root+"/"+manifestDir+name, fakenode.LongAgo)
+	listenAsKubelet(t, root+"/var/lib/kubelet")
+	return root
+}
+
+func TestNoteOnAManifestWhosePodIsGone(t *testing.T) {
+	const pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: db}\nspec:\n  containers: [{name: db, image: db}]\n"
+	commentedOut := "#" + strings.ReplaceAll(pod, "\n", "\r\n#")
+	for title, c := range map[string]struct {
+		file, text string
+		notes      int
+	}{
+		"a typo":              {"db.yaml", strings.Replace(pod, "metadata:", "metadata;", 1), 1},
+		"a mistake":           {"db.yml", strings.Replace(pod, ", image: db", "", 1), 1},
+		"a reference":         {"db.yaml", pod + "  serviceAccountName: db", 1},
+		"two reasons":         {"db.yaml", pod + "  resourceClaims: [{name: a}]", 1},
+		"empty":               {"db.json", "", 1},
+		"a backup":            {"db.yaml.bak", pod + "\t{", 0},
+		"commented out":       {"db.yaml", commentedOut, 0},
+		"comments with a BOM": {"db.yaml", "\ufeff" + commentedOut, 0},
+	} {
+		t.Run(title, func(t *testing.T) {
+			t.Parallel()
+			root := withOldFile(t, c.file, c.text)
+			for _, node := range [][]string{{"--root", root}, {collected(t, root)}} {
+				code, out, _ := runCkpt(append([]string{"verify"}, node...)...)
+				if code != exitGood || strings.Count(out, manifestDir+c.file) != c.notes {
+					t.Errorf("exit code %d, want 0 and %d notes on %s:\n%s", code, c.notes, c.file, out)
+				}
+			}
+		})
+	}
+}
+
+func TestSkippedFileStaysMasked(t *testing.T) {
+	const password = "walnut" // it looks like any word
+	for _, text := range []string{
+		"apiVersion: v1\nkind: Secret\nstringData: {password: walnut}",
+		"walnut",
+		"- walnut",
+		"kind: walnut",
+		"kind: [walnut]",
+		"password: *walnut",
+		"password: {{ walnut }}",
+		"password: !!int walnut",
+		"null: {password: walnut}",
+		"~: walnut",
+		`{"password": walnut}`,
+		"apiVersion: v1\nkind: Pod\nmetadata: {name: db}\nspec: {containers: [{name: db, image: db, env: [walnut], args: walnut}]}",
+	} {
+		t.Run(text, func(t *testing.T) {
+			t.Parallel()
+			root := withOldFile(t, "values.yaml", text)
+			saysAlsoOfArchive(t, root, exitGood, "will skip the manifest /"+manifestDir+"values.yaml")
+			for _, command := range []string{"verify", "verify -o json", "explain", "fix --dry-run"} {
+				saysNot(t, command+" --root "+root, password)
+			}
+			if bytes.Contains(readAll(t, gunzip(t, collected(t, root))), []byte(password)) {
+				t.Error("the archive has the password")
+			}
+		})
+	}
 }

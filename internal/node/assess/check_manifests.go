@@ -96,19 +96,23 @@ func (ch checker) stepsBeforeRemoving(field string) (steps []Action) {
 		return nil
 	}
 	for _, m := range ch.refusedManifests() {
-		if m.Pod == "" && m.References != nil {
+		if m.Pod == "" && m.References != nil && !m.Outlived {
 			steps = append(steps, ch.removeReferences(m.File))
 		}
 	}
 	return steps
 }
 
-// refusedManifests returns the manifests that this kubelet refuses, at most one for each running pod.
+// refusedManifests returns the manifests that this kubelet refuses, each once, and at most one for each running pod.
 func (ch checker) refusedManifests() (refused []inventory.InvalidManifest) {
 	for _, m := range ch.Node.Specs.InvalidManifests {
-		changesNothing := m.Outlived && (m.Pod == "" || !isOtherRelease(ch.Node, ch.Start.Release))
-		isRepeat := m.Pod != "" && hasManifestOf(refused, m.Pod)
-		if !changesNothing && !isRepeat && m.IsRefusedBy(ch.settings()) {
+		// A kubelet that has started with the manifest, and still runs its pod, knows better than ckpt.
+		isAccepted := m.Outlived && m.Pod != "" && !isOtherRelease(ch.Node, ch.Start.Release)
+		isRepeat := hasManifestOf(refused, m.Pod)
+		if m.Pod == "" {
+			isRepeat = slices.ContainsFunc(refused, func(other inventory.InvalidManifest) bool { return other.File == m.File })
+		}
+		if !isAccepted && !isRepeat && m.IsRefusedBy(ch.settings()) {
 			refused = append(refused, m)
 		}
 	}
@@ -137,8 +141,8 @@ func (ch checker) podsWithDeletedManifest() []startup.Holder {
 	return filter(podsLackingManifest(ch.pods()), func(h startup.Holder) bool { return !hasManifestOf(ch.Node.Specs.InvalidManifests, h.Pod) })
 }
 
-// manifestNotes returns notes on the manifests that no problem names: those that the kubelet refuses while their pod does not
-// run, and those that no kubelet has read since their edit.
+// manifestNotes returns notes on the manifests that no problem names: those that the kubelet refuses without stopping
+// a pod, and those that no kubelet has read since their edit.
 func (ch checker) manifestNotes() (notes []string) {
 	if ch.File != "" || ch.Node.Only != "" {
 		return nil

@@ -143,7 +143,7 @@ type Specs struct {
 	// ManifestDir says whether ByUID includes all static pods. A static pod that has never started has no UID yet, so
 	// its key is "namespace/name".
 	ManifestDir ManifestDir
-	// InvalidManifests may have two entries for one pod. A pod has no spec from a manifest that its own kubelet refuses, unless
+	// InvalidManifests may have two entries for one pod or file. A pod has no spec from a manifest that its own kubelet refuses, unless
 	// the only fault is a reference to an API object.
 	InvalidManifests []InvalidManifest
 	// UnreadManifests are those of [StaticPods.Unread].

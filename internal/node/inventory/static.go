@@ -126,8 +126,8 @@ func decodeStaticPod(doc []byte) (*staticObject, error) {
 	if err := json.Unmarshal(doc, &header); err != nil {
 		return nil, fmt.Errorf("not a manifest: %w", err)
 	}
-	if header.Kind != "Pod" {
-		return nil, fmt.Errorf("expected a Pod, found kind %q", header.Kind)
+	if header.Kind != "Pod" { // the file may be any YAML, so the error quotes nothing from it
+		return nil, errors.New(`expected a Pod, but the file does not have "kind: Pod"`)
 	}
 	object := &staticObject{apiVersion: header.APIVersion}
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(doc, object); err != nil {

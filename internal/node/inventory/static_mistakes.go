@@ -41,10 +41,13 @@ type named struct {
 }
 
 type staticContainer struct {
-	Name         string  `json:"name"`
-	Image        string  `json:"image"`
-	VolumeMounts []named `json:"volumeMounts"`
-	EnvFrom      []struct {
+	Name         string `json:"name"`
+	Image        string `json:"image"`
+	VolumeMounts []struct {
+		Name      string `json:"name"`
+		MountPath string `json:"mountPath"`
+	} `json:"volumeMounts"`
+	EnvFrom []struct {
 		SecretRef    named `json:"secretRef"`
 		ConfigMapRef named `json:"configMapRef"`
 	} `json:"envFrom"`
@@ -87,7 +90,7 @@ func (o *staticObject) checkForMistakes(doc []byte) (*staticDetails, error) {
 	}
 	err := cmp.Or(o.checkHeader(), kubepod.CheckTypes(doc))
 	if err == nil {
-		err = cmp.Or(kjson.UnmarshalCaseSensitivePreserveInts(doc, &pod), pod.Spec.checkContainers())
+		err = cmp.Or(kjson.UnmarshalCaseSensitivePreserveInts(doc, &pod), pod.Spec.checkVolumesAndContainers())
 	}
 	if err != nil {
 		return nil, MistakeError{Pod: name, Err: err}
@@ -108,10 +111,14 @@ func (o *staticObject) checkHeader() error {
 	return nil
 }
 
-// checkContainers returns an error for the first container that has an invalid name, no image, or a mount without a volume.
-func (d *staticDetails) checkContainers() error {
+// checkVolumesAndContainers returns an error for the first volume that repeats a name. Otherwise it returns one for the first
+// container that has an invalid name, no image, a mount without a volume, or two mounts at one path.
+func (d *staticDetails) checkVolumesAndContainers() error {
 	hasVolume := map[string]bool{}
-	for _, v := range d.Volumes {
+	for i, v := range d.Volumes {
+		if hasVolume[v.Name] && v.Name != "" {
+			return fmt.Errorf("spec.volumes[%d] has the same name as an earlier volume", i)
+		}
 		hasVolume[v.Name] = true
 	}
 	for at, c := range d.containers() {
@@ -121,10 +128,15 @@ func (d *staticDetails) checkContainers() error {
 		if c.Image == "" {
 			return errors.New(at + ".image is missing")
 		}
+		isMounted := map[string]bool{}
 		for i, mount := range c.VolumeMounts {
 			if !hasVolume[mount.Name] {
 				return fmt.Errorf("%s.volumeMounts[%d] names the volume %q, which is not in spec.volumes", at, i, mount.Name)
 			}
+			if isMounted[mount.MountPath] && mount.MountPath != "" {
+				return fmt.Errorf("%s.volumeMounts[%d] has the same mountPath as an earlier mount", at, i)
+			}
+			isMounted[mount.MountPath] = true
 		}
 	}
 	return nil

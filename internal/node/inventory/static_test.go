@@ -80,6 +80,8 @@ func TestMistakesInAStaticPod(t *testing.T) {
 	valid := string(podWith("volumes: [{name: v}], initContainers: [{name: init, image: init}]", "volumeMounts: [{name: v}], args: [a]"))
 	for _, c := range []struct{ old, replacement, want string }{
 		{"volumes: [{name: v}]", "volumes: [{name: w}]", `spec.containers[0].volumeMounts[0] names the volume "v"`},
+		{"volumes: [{name: v}]", "volumes: [{name: v}, {name: v}]", "spec.volumes[1] has the same name"},
+		{"Mounts: [{name: v}]", "Mounts: [{name: v, mountPath: /a}, {name: v, mountPath: /a}]", "volumeMounts[1] has the same mountPath"},
 		{"volumes:", "Volumes:", "not in spec.volumes"},
 		{"image: i,", "", "spec.containers[0].image is missing"},
 		{"image: init", "image: ''", "spec.initContainers[0].image is missing"},
@@ -104,6 +106,9 @@ func TestMistakesInAStaticPod(t *testing.T) {
 		{"volumes: [{name: v}]", "volumes: [{name: v, emptyDir: {sizeLimit: 1GB}}]", "spec.volumes[0].emptyDir.sizeLimit"},
 
 		{"apiVersion", "APIVERSION", ""},
+		{"Mounts: [{name: v}]", "Mounts: [{name: v, mountPath: /a}, {name: v, mountPath: /a/}]", ""}, // the kubelet compares the text
+		{"containers: [", "containers: [{name: a, image: i, volumeMounts: [{name: v, mountPath: /a}]}, " +
+			"{name: b, image: i, volumeMounts: [{name: v, mountPath: /a}]}, ", ""},
 		{"name: p", "name: p.q-, creationTimestamp: null, labels: {a: }", ""},
 		{"args: [a]", "args: [null], Tty: 1, unknown: {value: 4}, securityContext: , resources: {limits: {cpu: }}", ""},
 		{"args: [a]", "livenessProbe: {httpGet: {port: web}, periodSeconds: 1.0}, startupProbe: {tcpSocket: {port: 80}}", ""},
