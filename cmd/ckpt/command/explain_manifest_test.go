@@ -66,3 +66,34 @@ func TestExplainRefusedManifest(t *testing.T) {
 		t.Errorf("with --show-secrets, want the value and the finding's code:\n%s", out)
 	}
 }
+
+// A kubelet logs a refusal again every 20 seconds, until the manifest is corrected.
+func TestExplainManifestThatWasCorrected(t *testing.T) {
+	const refusal = `"Could not process manifest file" err="invalid pod: name is needed for the pod" path="/etc/kubernetes/manifests/db.yaml"`
+	line := func(writer, clock, text string) string {
+		return fmt.Sprintf("Mar 03 %s %s: E0303 %[1]s.000000     900 file.go:187] %[3]s\n", clock, writer, text)
+	}
+	const kubelet = "node-a kubelet[900]"
+	refused, later := line(kubelet, "09:00:00", refusal), line(kubelet, "09:02:00", `"Other"`)
+	for title, c := range map[string]struct {
+		log        string
+		isResolved bool
+	}{
+		"two minutes later":    {refused + later, true},
+		"in reverse order":     {later + refused, true},
+		"in a long log":        {strings.Repeat(line(kubelet, "08:00:00", `"Other"`), 1500) + refused + later, true},
+		"after a restart":      {refused + line("node-a kubelet[901]", "09:30:00", `"Other"`), true},
+		"too soon":             {refused + line(kubelet, "09:01:59", `"Other"`), false},
+		"refused again":        {refused + later + line(kubelet, "09:02:20", refusal), false},
+		"only on another host": {refused + line("node-b kubelet[900]", "09:30:00", `"Other"`), false},
+		"by another program":   {refused + line("node-a kube-proxy[7]", "09:30:00", `"Other"`), false},
+	} {
+		want, wantCode := "correct /etc/kubernetes/manifests/db.yaml", exitBad
+		if c.isResolved {
+			want, wantCode = "the kubelet has stopped repeating this earlier error", exitUndecided
+		}
+		if code, out := runWithInput(c.log, "explain", "-", "--root", t.TempDir()); code != wantCode || !strings.Contains(out, want) {
+			t.Errorf("%s: exit code %d, want %d and %q:\n%s", title, code, wantCode, want, out)
+		}
+	}
+}

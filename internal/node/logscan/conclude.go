@@ -80,13 +80,16 @@ func (s *scanner) newestFirst() []*Finding {
 }
 
 // isResolved reports whether the log shows that the failure f is over: the kubelet that it stopped, or each pod that it
-// blocked, has started since.
+// blocked, has started since, or the kubelet no longer refuses the manifest.
 func (s *scanner) isResolved(f *Finding) bool {
 	if f.isUnordered { // without comparable times, no start is known to be later
 		return false
 	}
 	if f.Effect == message.Stops {
 		return s.starts.hasAfter(kubeletStart, f.Newest)
+	}
+	if f.Effect == message.Skips {
+		return s.goesOnWithout(f)
 	}
 	if !f.delaysStart() {
 		return false

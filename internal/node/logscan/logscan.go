@@ -56,7 +56,7 @@ type Finding struct {
 	Count    int
 	Newest   Place
 	// Resolved is set if the failure is known to be over: the kubelet that it stopped, or each pod that it blocked, has
-	// started since.
+	// started since, or the kubelet no longer refuses the manifest.
 	Resolved bool
 	// Cut is set if the line is truncated, and the complete line would give more information.
 	Cut bool
@@ -85,7 +85,7 @@ const (
 // Read scans a log, a pasted line or kubectl's output to its end, and reports the known messages in it. If reading
 // fails, it returns the error together with what it has found so far.
 func Read(in io.Reader) (*Report, error) {
-	s := scanner{findings: map[string]*Finding{}, starts: latestEvents{}, denials: latestEvents{}}
+	s := scanner{findings: map[string]*Finding{}, starts: latestEvents{}, denials: latestEvents{}, entries: latestEvents{}}
 	var err error
 	s.Lines, err = readRecords(in, s.add)
 	s.conclude()
@@ -101,6 +101,9 @@ type scanner struct {
 	// starts records when each pod started, by name, and when the kubelet started, under kubeletStart. denials records
 	// denied admissions, by the kubelet's process ID and the pod's UID.
 	starts, denials latestEvents
+	// entries records the newest entry of each program's log, by [Place.writer].
+	entries            latestEvents
+	hasRefusedManifest bool
 }
 
 // kubeletStart is the name of the kubelet's own start among the starts of pods.
@@ -148,6 +151,7 @@ func (s *scanner) add(r *record) {
 		s.IsLog = s.NoEntries || r.looksLikeLog()
 	}
 	s.addStart(r)
+	s.addEntry(r)
 	matches := r.findMatches()
 	if matches == nil && r.isRoutine() {
 		return
@@ -225,6 +229,7 @@ func (s *scanner) addMessage(r *record, m match, who speaker) {
 		s.classifyDenial(r, &f)
 	}
 	s.IsLog = true
+	s.hasRefusedManifest = s.hasRefusedManifest || isAboutManifest(m)
 	s.addFinding(f, pod)
 }
 

@@ -23,6 +23,8 @@ type Place struct {
 	// source says which part of the line at was read from. prefixAt is the time in the line's prefix, or zero if it has none.
 	source   timeSource
 	prefixAt time.Time
+	// program is the program that the line's prefix names, or "".
+	program string
 }
 
 // A timeSource is a part of a line that has a time. Two sources may use different time zones without saying so.
@@ -55,7 +57,7 @@ var (
 func (r *record) place() Place {
 	p := r.loggedAt()
 	p.Line = r.line
-	p.Host, _ = r.process()
+	p.Host, p.program = r.process()
 	// The origin says whose times can be compared with each other.
 	switch {
 	case p.Host != "":

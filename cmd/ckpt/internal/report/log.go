@@ -79,7 +79,7 @@ type messageObject struct {
 	Time     string         `json:"time,omitempty"`
 	Host     string         `json:"host,omitempty"`
 	Cut      bool           `json:"cut,omitempty"` // the line is truncated
-	Resolved bool           `json:"resolved"`      // the kubelet or the pods have started since
+	Resolved bool           `json:"resolved"`      // later lines show that the fault is over
 }
 
 // errorObject is the JSON of a fatal error in a log that is not a known message.
@@ -189,6 +189,8 @@ func sentenceStart(f *logscan.Finding) string {
 	switch {
 	case f.Resolved && f.Effect == message.Blocks:
 		return pods + " had to wait, but started later: "
+	case f.Resolved && f.Effect == message.Skips:
+		return "the kubelet has stopped repeating this earlier error: "
 	case f.Resolved:
 		return "the kubelet has started since this earlier error: "
 	case f.Effect == message.Stops && f.Unattributed:
