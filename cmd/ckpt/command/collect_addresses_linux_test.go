@@ -234,3 +234,24 @@ func TestDamagedManifestIsNotQuoted(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandWithASubstituteNameGetsANote(t *testing.T) {
+	const note, drains = "use the node's real name", "verify --set cpuManagerPolicy=none "
+	write := func(name string) (root string) {
+		root = t.TempDir()
+		nodeNamed(t, name).Write(root)
+		return root
+	}
+	private := collected(t, write("ip-10-0-7-8"))
+	for _, name := range []string{"ip-44-7-8-9", "master1.44.7.8.9.nip.io", "2a01-4f8--7.sslip.io"} {
+		archive := collected(t, write(name))
+		for _, line := range []string{drains + archive, drains + archive + " " + private} {
+			if _, out, _ := runCkpt(strings.Fields(line)...); strings.Count(out, note) != 1 {
+				t.Errorf("%s: want one note on the name:\n%s", line, out)
+			}
+		}
+		saysNot(t, "verify "+archive, note)
+	}
+	saysNot(t, drains+private, note)
+	saysNot(t, drains+"--root "+write("ip-203-0-113-1"), note)
+}

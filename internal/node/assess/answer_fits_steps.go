@@ -17,6 +17,8 @@ type FitSteps struct {
 	Next, Then string
 	// Note says more about the steps, and may be "".
 	Note string
+	// NoteOnName is the result of [NoteOnSubstituteName] for the steps.
+	NoteOnName string
 }
 
 // tryOnTestNode is the way to an answer that ckpt cannot give. It names a test node because a pod that is too hard to

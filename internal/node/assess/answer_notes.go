@@ -3,6 +3,7 @@ package assess
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
@@ -11,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -210,4 +212,17 @@ func NotesOnResealed(snap *node.Snapshot, changes []remedy.Change) (notes []stri
 		}
 	}
 	return notes
+}
+
+// NoteOnSubstituteName returns a note if a kubectl command in the texts has the name of the node n, and ckpt collect has changed
+// that name. Otherwise it returns "". Dozens of steps and notes can have such a command, so this looks at their finished texts.
+func NoteOnSubstituteName(n *node.Snapshot, texts ...string) string {
+	namesNode := func(text string) bool {
+		_, arguments, _ := strings.Cut(text, "kubectl ")
+		return strings.Contains(arguments, n.Name)
+	}
+	if !n.Collected || !secret.HasSubstitute(n.Name) || !slices.ContainsFunc(texts, namesNode) {
+		return ""
+	}
+	return "ckpt collect has replaced the address in the node's name, so use the node's real name in the kubectl commands"
 }

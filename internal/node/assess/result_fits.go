@@ -18,7 +18,9 @@ func (r *Result) Fits(spec *inventory.Spec, podArgument string) Fit {
 	var fits []Fit
 	var releases []string
 	for _, a := range r.Answers {
-		fits = append(fits, a.simulateNewPod(admission.NewPod(asCreated(spec, a.Release)), podArgument))
+		fit := a.simulateNewPod(admission.NewPod(asCreated(spec, a.Release)), podArgument)
+		fit.Steps.NoteOnName = NoteOnSubstituteName(r.Snapshot, fit.Steps.Next, fit.Steps.Then)
+		fits = append(fits, fit)
 		releases = append(releases, a.Release)
 	}
 	result, agree := commonFit(fits)

@@ -27,6 +27,12 @@ func AddressesOfNode(names ...string) *Addresses {
 	return a
 }
 
+// substituteInName matches the documentation addresses that stand in for those in a node's name.
+var substituteInName = lazyregexp.New(`(?:^|\D)(?:203[.-]0[.-]113[.-]\d|2001-db8--)`)
+
+// HasSubstitute reports whether the name of a node in an archive has a substitute for a public address.
+func HasSubstitute(name string) bool { return substituteInName().MatchString(name) }
+
 // namedAddress is a public address in the name of a node.
 type namedAddress struct {
 	address   netip.Addr

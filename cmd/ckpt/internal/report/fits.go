@@ -68,7 +68,7 @@ func fitRows(f assess.Fit) (rows output.Rows) {
 	rows.Add("warning", f.Warning)
 	rows.Add("next", f.Steps.Next)
 	rows.Add("then", f.Steps.Then)
-	rows.Add("note", f.Steps.Note)
+	rows.Add("note", f.Steps.Note, f.Steps.NoteOnName)
 	rows.Add("note", f.WhyShared)
 	if f.Assumes != "" {
 		rows.Add("note", "this answer assumes that "+f.Assumes)

@@ -212,6 +212,9 @@ func (a *NodeAnswer) stepsForTable(t releaseAnswer) []page.Row {
 	default:
 		steps.Add("next", "check this node alone for details")
 	}
+	if a.Node != nil {
+		steps.Add("note", assess.NoteOnSubstituteName(a.Node, collections.MapSlice(steps, func(r page.Row) string { return r.Text })...))
+	}
 	return steps
 }
 
