@@ -127,7 +127,7 @@ func TestAdviceRemovesWhatCannotBeReserved(t *testing.T) {
 		"abbreviated":   {"1.37", withFields("systemReserved: {mem: 2Gi}"), []string{remove + "mem\n", "only cpu, memory, ephemeral-storage and pid."}},
 		"no page size":  {"1.38", withFields("systemReserved: {hugepages: 2Gi}"), []string{remove + "hugepages\n", "pid and hugepages-SIZE."}},
 		"drop-in": {"1.37", withDropIn("systemReserved: {hugepages-2Mi: 128Mi}"),
-			[]string{"90-site.conf " + remove + "hugepages-2Mi\n", "if systemReserved has no entry left"}},
+			[]string{"90-site.conf " + remove + "hugepages-2Mi, and remove systemReserved too"}},
 	} {
 		t.Run(title, func(t *testing.T) {
 			n, root := newFakeNode(t), t.TempDir()

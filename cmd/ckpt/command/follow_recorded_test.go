@@ -326,7 +326,7 @@ func TestRejectionAfterRepairIsNotClaimedForTheUnchangedNode(t *testing.T) {
 	const verify = "verify ../../../testdata/wrong-answers/9631-090-1/node.tar.gz"
 	says(t, verify, exitBad, "will start, but may move pods to other CPUs.",
 		"afterwards, node-2/cores-crashes-1a-774d9885d-7njrc will be rejected",
-		"remove full-pcpus-only; then on the node: sudo ckpt fix")
+		"remove full-pcpus-only, and remove cpuManagerPolicyOptions too", "; then on the node: sudo ckpt fix")
 }
 
 // After a reboot with fewer CPUs, the real kubelet rejected exactly these pods. Another order would also reject init-0.

@@ -12,7 +12,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // Kind is what an action does.
@@ -93,9 +92,8 @@ type Action struct {
 	risksEarlyStart bool
 	// when is the phase of an action whose kind does not decide it.
 	when phase
-	// lead and key are the two parts of Text in an action that removes a key. Actions with the same lead share one
-	// line.
-	lead, key string
+	// removal is set if the action removes a key from a map in a file.
+	removal *keyRemoval
 	// ckpt is the run of ckpt from which Text, Run and Command are made, or nil.
 	ckpt *ckptCommand
 	// cost warns of pods that have to go for good. note is anything else to know before taking the action.
@@ -301,25 +299,25 @@ func afterActions(s *Scenario, actions []Action) *Scenario {
 // instructionTexts returns the text of each action, without the alternatives. Actions that remove keys from the same
 // field share one text, such as "in FILE under featureGates remove A and B".
 func instructionTexts(actions []Action) (texts []string) {
-	// The text of such a removal has two parts: lead is everything before the key.
-	keysByLead := map[string][]string{}
+	removalsByLead := map[string][]*keyRemoval{}
 	indexByLead := map[string]int{} // in texts
 	for _, a := range actions {
 		if a.Instead {
 			continue
 		}
-		if a.key == "" {
+		if a.removal == nil {
 			texts = append(texts, a.Text)
 			continue
 		}
-		if _, seen := indexByLead[a.lead]; !seen {
-			indexByLead[a.lead] = len(texts)
-			texts = append(texts, a.lead)
+		lead := a.removal.lead
+		if _, seen := indexByLead[lead]; !seen {
+			indexByLead[lead] = len(texts)
+			texts = append(texts, lead)
 		}
-		keysByLead[a.lead] = append(keysByLead[a.lead], a.key)
+		removalsByLead[lead] = append(removalsByLead[lead], a.removal)
 	}
 	for lead, i := range indexByLead {
-		texts[i] += words.And(keysByLead[lead]...)
+		texts[i] = removalText(removalsByLead[lead]...)
 	}
 	return texts
 }

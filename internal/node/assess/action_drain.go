@@ -72,6 +72,8 @@ func (ev evictor) howToVacate(pods []startup.Holder) string {
 		return "drain the node first; then " + inOneLine(byHand)
 	case drains:
 		return "drain the node first"
+	case ev.drained && byHand != nil:
+		return "also do this after the drain: " + inOneLine(byHand)
 	case byHand != nil:
 		return "first " + inOneLine(byHand)
 	}

@@ -95,9 +95,10 @@ func (ed editor) removeAt(place config.Place, field string) Action {
 		if emptyFlagOverridesFiles || config.TakesOnePair(a.Flag) {
 			a.Text += " (and remove that flag if it is then empty)"
 		}
-	case nested: // the text is kept in two parts, so that removals of several keys can be printed as one line
-		a.lead, a.key = fmt.Sprintf("in %s under %s remove ", where, group), key
-		a.Text = a.lead + a.key
+	case nested:
+		a.removal = &keyRemoval{lead: fmt.Sprintf("in %s under %s remove ", where, group), key: key, ed: ed}
+		a.removal.emptiedMap = ed.Node.Source.EmptiedMap(*a.edit, nil, ed.Start.Release)
+		a.Text = removalText(a.removal)
 	default:
 		a.Text = fmt.Sprintf("in %s remove %s", where, cmp.Or(a.Flag, field))
 	}
@@ -239,6 +240,9 @@ func (ed editor) changeField(setting string) []Action {
 		first = ed.remove(field)
 	} else {
 		first = ed.setText(field, value)
+	}
+	if first.edit.LeavesFlagWithoutPair(ed.Start.Release) {
+		first = ed.removeAt(first.edit.Place, field)
 	}
 	actions := []Action{first}
 	isOwnFile := func(file string) bool { return !ed.Node.IsGenerated(file) }

@@ -43,8 +43,11 @@ func (a Action) wholeFlagAfter(line config.Line, earlier []Action) *wholeFlag {
 	return &wholeFlag{line, text}
 }
 
-// after returns a copy of the action, whose ckpt command or whole flag describes the node once the steps are taken.
+// after returns a copy of the action, whose ckpt command, whole flag or removal describes the node once the steps are taken.
 func (a Action) after(steps []Action) Action {
+	if a.removal != nil {
+		return a.withRemovalAfter(steps)
+	}
 	if old := a.wholeFlag; old != nil {
 		a.wholeFlag = a.wholeFlagAfter(old.line, steps)
 		a.Text = strings.Replace(a.Text, old.text, a.wholeFlag.text, 1)

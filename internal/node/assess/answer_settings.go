@@ -1,9 +1,12 @@
 package assess
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // uncheckedSettings returns the settings and feature gates that the user asks to change, and whose effect ckpt does not
@@ -27,4 +30,29 @@ func (an answerer) uncheckedSettings() []config.Unchecked {
 		}
 	}
 	return unchecked
+}
+
+// noteOnDroppedThresholds names the hard eviction thresholds that a --set turns off, and that the steps of a do not set again. A
+// kubelet uses its default thresholds only if evictionHard has no key, and a flag replaces all thresholds of the files.
+func (an answerer) noteOnDroppedThresholds(a *Answer) string {
+	steps := filter(a.Actions, func(step Action) bool { return !step.Instead })
+	mayMakeChange := !a.hasProblems() || slices.ContainsFunc(steps, func(step Action) bool { return step.isUsersChange })
+	if len(an.Settings) == 0 || !mayMakeChange || an.settings().Unreadable {
+		return ""
+	}
+	var dropped []string
+	before := config.Resolve(an.Node.Configured, an.Start.Release, nil)
+	for signal, threshold := range sorted.All(config.DroppedThresholds(before, an.settings())) {
+		setsItAgain := func(step Action) bool { return step.Kind == SetConfig && step.Field == "evictionHard."+signal }
+		if !slices.ContainsFunc(steps, setsItAgain) {
+			dropped = append(dropped, signal+" ("+threshold+")")
+		}
+	}
+	count := len(dropped)
+	if count == 0 {
+		return ""
+	}
+	return "the change turns off the hard eviction " + words.Plural(count, "threshold ", "thresholds ") + words.And(dropped...) +
+		words.Plural(count, ". To keep it, add it with that value to ", ". To keep them, add them with those values to ") +
+		cmp.Or(an.edit.placeOf("evictionHard").Flag, "evictionHard")
 }

@@ -53,6 +53,7 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 		w.Notes = append(an.notesOnPlannedChange(), an.notesOnEditedConfig()...)
 	}
 	w.FirstLine = an.firstLine(a)
+	w.Notes = addOnce(w.Notes, an.noteOnDroppedThresholds(a))
 	w.Notes = addOnce(w.Notes, an.noteOnOtherFailure(a))
 	w.Notes = addOnce(w.Notes, an.restartNotes()...)
 	w.Notes = addOnce(w.Notes, an.manifestNotes()...)

@@ -78,11 +78,6 @@ func (co corrector) correctionsForValue(p problem.Problem) (all []candidate) {
 func (co corrector) reservationRemoval(field string) candidate {
 	note := "the kubelet can reserve only " + words.And(startup.Reservable(co.Start.Release)...) +
 		". If you meant one of these, rename the entry instead of removing it, and check the node again"
-	place, main := co.edit.placeOf(field), co.Node.Source.Main
-	if main != nil && place.Flag == "" && place.File != main.Name {
-		group, _, _ := strings.Cut(field, ".")
-		note = "if " + group + " has no entry left, remove that field too, because an empty value overrides the main configuration file; " + note
-	}
 	return givingUp(co.edit.remove(field)).noting(note)
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
@@ -31,8 +32,9 @@ func (ch reservedMemorySumCheck) describe(p problem.Problem) Problem {
 }
 
 // candidates returns edits that make the total of reservedMemory (p.Was) equal what kubeReserved, systemReserved and
-// evictionHard require (p.Is). Restoring the reservedMemory that memory_manager_state records is preferred. The other
-// edits adjust one side of the equation, and the side that has changed since that file was written is tried first.
+// evictionHard require (p.Is). Restoring the reservedMemory that memory_manager_state records is preferred, and then
+// restoring the default eviction threshold. The other edits adjust one side of the equation, and the side that has changed
+// since that file was written is tried first.
 //
 // If a reservation has the suffix m where Mi was meant, correcting that is the only candidate.
 func (ch reservedMemorySumCheck) candidates(p problem.Problem) []candidate {
@@ -51,6 +53,9 @@ func (ch reservedMemorySumCheck) candidates(p problem.Problem) []candidate {
 	if recordedTotal == required || allWereLost {
 		restore = ch.edit.reservedMemoryEdits(recorded)
 	}
+	if p.Resource == "memory" {
+		restore = append(restore, ch.restoreDefaultThreshold(total, required)...)
+	}
 	adjusted := ch.edit.usableReservations().withTotal(p.Resource, required, firstNUMANode(ch.Node))
 	adjustReservedMemory := ch.edit.reservedMemoryEdits(adjusted)
 	adjustOthers := ch.adjustOtherReservation(p.Resource, total, required)
@@ -58,6 +63,22 @@ func (ch reservedMemorySumCheck) candidates(p problem.Problem) []candidate {
 		return slices.Concat(restore, adjustOthers, adjustReservedMemory)
 	}
 	return slices.Concat(restore, adjustReservedMemory, adjustOthers)
+}
+
+// restoreDefaultThreshold returns a candidate that sets the threshold memory.available to its default, if evictionHard lacks it and
+// reservedMemory has exactly that much more than required. Setting any other key of evictionHard drops that default. Other
+// corrections would leave the node without memory eviction.
+func (ch reservedMemorySumCheck) restoreDefaultThreshold(total, required uint64) []candidate {
+	const signal, field = "memory.available", "evictionHard.memory.available"
+	threshold := config.DefaultThreshold(signal)
+	bytes, _ := bytesOf(threshold)
+	_, isSet := ch.settings().EvictionHard[signal]
+	// The user may have removed the threshold, or lowered a reservation by the same amount.
+	undoesChange := ch.asksAbout(field) || (ch.asksAbout("kubeReserved", "systemReserved") && !ch.asksAbout("evictionHard"))
+	if isSet || total != required+bytes || undoesChange {
+		return nil
+	}
+	return []candidate{changing(ch.edit.setText(field, threshold))}
 }
 
 // correctMilliSuffix returns a candidate that changes a reservation such as 500m, which is half a byte, to 500Mi. It

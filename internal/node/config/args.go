@@ -1,12 +1,14 @@
 package config
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
@@ -70,29 +72,46 @@ func FlagFor(field string) string {
 //   - The map {cpu: 1, memory: 1Gi} becomes cpu=1,memory=1Gi.
 //   - The list [pods, kube-reserved] becomes pods,kube-reserved.
 //   - The reserved memory [{numaNode: 0, limits: {memory: 1Gi}}] becomes 0:memory=1Gi.
+//   - The taints [{key: a, value: b, effect: NoSchedule}] become a=b:NoSchedule.
 //
 // Other values are returned unchanged.
 func FlagValue(flag, value string) string {
 	fields, _ := Fields([]byte("value: " + value)) // parse the value as YAML, as the only field of a document
 	var mapping map[string]json.RawMessage
 	var list []string
-	var reservations []struct {
-		NUMANode int
-		Limits   map[string]json.RawMessage
-	}
+	var objects []listItem
 	switch {
 	case json.Unmarshal(fields["value"], &mapping) == nil:
 		return flagPairs(flag, mapping)
 	case json.Unmarshal(fields["value"], &list) == nil:
 		return strings.Join(list, ",")
-	case json.Unmarshal(fields["value"], &reservations) == nil:
-		var all []string
-		for _, r := range reservations {
-			all = append(all, fmt.Sprintf("%d:%s", r.NUMANode, flagPairs(flag, r.Limits)))
-		}
-		return strings.Join(all, ";")
+	case json.Unmarshal(fields["value"], &objects) == nil:
+		items := collections.MapSlice(objects, func(item listItem) string { return item.inFlag(flag) })
+		return strings.Join(items, cmp.Or(itemSeparators[kindOf(flag)], ","))
 	}
 	return value
+}
+
+// listItem is an item of registerWithTaints, logging.vmodule or reservedMemory. These are the lists of objects that have a flag.
+type listItem struct {
+	Key, Value, Effect string
+
+	FilePattern string
+	Verbosity   int
+
+	NUMANode int
+	Limits   map[string]json.RawMessage
+}
+
+// inFlag returns the item in the syntax of the flag.
+func (item listItem) inFlag(flag string) string {
+	switch kindOf(flag) {
+	case "taints":
+		return strings.TrimSuffix(item.Key+"="+item.Value, "=") + ":" + item.Effect
+	case "vmodule":
+		return fmt.Sprintf("%s=%d", item.FilePattern, item.Verbosity)
+	}
+	return fmt.Sprintf("%d:%s", item.NUMANode, flagPairs(flag, item.Limits))
 }
 
 // flagPairs formats a map as a flag takes it, such as "cpu=1,memory=1Gi". The keys are sorted.

@@ -181,6 +181,20 @@ func RaisedDiskThresholds(e Effective) (raised []string) {
 	return raised
 }
 
+// DroppedThresholds returns the hard eviction thresholds that are on in before, and that after does not list at all.
+func DroppedThresholds(before, after Effective) map[string]string {
+	dropped := map[string]string{}
+	for signal, threshold := range before.EvictionHard {
+		if _, isListed := after.EvictionHard[signal]; !isListed && !IsThresholdOff(threshold) {
+			dropped[signal] = threshold
+		}
+	}
+	return dropped
+}
+
+// DefaultThreshold returns the default of a hard eviction threshold such as memory.available.
+func DefaultThreshold(signal string) string { return defaultEviction[signal] }
+
 // IsThresholdOff reports whether the value of an eviction threshold disables it.
 func IsThresholdOff(threshold string) bool { return threshold == "0%" || threshold == "100%" }
 

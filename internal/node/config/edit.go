@@ -48,6 +48,21 @@ func (s Source) Edited(edits []Edit, releases []string) Source {
 	return s.withFiles(func(f File) File { return f.edited(byFile[f.Name]) })
 }
 
+// EmptiedMap returns the map in a drop-in whose last key the edit removal takes out, or "" if there is none. earlier are the edits
+// that are made before it. YAML reads a map's name without any key as null, which erases the keys of earlier files.
+func (s Source) EmptiedMap(removal Edit, earlier []Edit, release string) string {
+	isEditedFile := func(f File) bool { return f.Name == removal.Place.File }
+	if !slices.ContainsFunc(s.DropIns, isEditedFile) {
+		return ""
+	}
+	dropIns := s.Edited(append(slices.Clip(earlier), removal), []string{release}).DropIns
+	name, _, _ := strings.Cut(removal.Field, ".")
+	if dropIns[slices.IndexFunc(dropIns, isEditedFile)].setsField(name, "") { // Edited removes a map with its last key
+		return ""
+	}
+	return name
+}
+
 // MainOnly returns the source without its flags and drop-ins. It also drops each planned change that would be made in a
 // flag or a drop-in.
 func (s Source) MainOnly() Source {

@@ -1,0 +1,130 @@
+package command
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+const lowerDiskThreshold = "--set evictionHard.nodefs.available=5%"
+
+func withDefaultThresholds(n *fakenode.Node) {
+	n.StartContainers()
+	delete(n.Config, "evictionHard")
+}
+
+func TestNoteOnThresholdsThatAChangeTurnsOff(t *testing.T) {
+	const others = "imagefs.available (15%), imagefs.inodesFree (5%), memory.available (100Mi) and nodefs.inodesFree (5%). To keep them, add"
+	for title, c := range map[string]struct {
+		args, dropIn string
+		merges       bool
+		want         string
+	}{
+		"one key":      {args: lowerDiskThreshold, want: others + " them with those values to evictionHard"},
+		"a map":        {args: `--set evictionHard={"nodefs.available":"5%"}`, want: others},
+		"a flag":       {args: "--set eviction-hard=nodefs.available<5%", want: others + " them with those values to --eviction-hard"},
+		"with steps":   {args: lowerDiskThreshold + " --set cpuManagerPolicy=none", want: others},
+		"in a drop-in": {args: lowerDiskThreshold, dropIn: "evictionHard: {nodefs.available: 8%}"},
+		"merged":       {args: lowerDiskThreshold, merges: true},
+		"a typo":       {args: "--set evictionHard.memory.availble=1Gi"},
+	} {
+		t.Run(title, func(t *testing.T) {
+			unwanted := "turns off"
+			if c.want != "" {
+				unwanted = "nodefs.available ("
+			}
+			wantAnswer(t, fakenode.Situation{Args: c.args, Make: func(n *fakenode.Node) {
+				withDefaultThresholds(n)
+				n.Config["mergeDefaultEvictionSettings"] = c.merges
+				delete(n.Config, "memoryManagerPolicy")
+				delete(n.Files, fakenode.MemoryFile)
+				n.LaunchWithFlags("", c.dropIn)
+			}}, c.want, unwanted)
+		})
+	}
+}
+
+func TestDefaultThresholdMakesReservedMemoryFit(t *testing.T) {
+	const restores = "under evictionHard set memory.available: 100Mi"
+	for _, args := range []string{lowerDiskThreshold, lowerDiskThreshold + " --set kubeReserved.memory=1948Mi"} {
+		asked := fakenode.Situation{Args: args, Make: withDefaultThresholds}
+		wantAnswer(t, asked, restores, "ckpt fix")
+		wantAnswer(t, asked, "imagefs.inodesFree (5%) and nodefs.inodesFree (5%). To keep them", "set reservedMemory")
+	}
+	n := newFakeNode(t)
+	withDefaultThresholds(n)
+	newOperator(n, strings.Fields(lowerDiskThreshold)).followAdvice()
+
+	onlyDiskThreshold := func(n *fakenode.Node) { n.Config["evictionHard"] = map[string]any{"nodefs.available": "5%"} }
+	wantAnswer(t, fakenode.Situation{Make: onlyDiskThreshold}, restores, "ckpt fix")
+
+	// The advice does not take back the user's own change.
+	wantAnswer(t, fakenode.Situation{Args: "--set kubeReserved.memory=1948Mi", Make: func(n *fakenode.Node) {
+		onlyDiskThreshold(n)
+		n.Config["kubeReserved"] = map[string]any{"memory": "2Gi"}
+	}}, "set reservedMemory", restores)
+}
+
+// The name of a map without any key is null, and that erases the keys of the main file.
+func TestRemovalOfTheLastKeyOfADropIn(t *testing.T) {
+	const inDropIn = "in /etc/kubelet.d/90-site.conf under "
+	const andName = ", and remove "
+	for title, c := range map[string]struct{ dropIn, args, want string }{
+		"the only gate": {"featureGates: {Gone: true}", "", "featureGates remove Gone" + andName + "featureGates too"},
+		"all gates":     {"featureGates: {Gone: true, Lost: true}", "", "featureGates remove Gone and Lost" + andName + "featureGates too"},
+		"one of two":    {"featureGates: {Gone: true, NodeSwap: true}", "", "featureGates remove Gone\n"},
+		"a reservation": {"systemReserved: {gpu: '1'}", "", "systemReserved remove gpu" + andName + "systemReserved too"},
+		"a user's change": {"systemReserved: {pid: '9'}", "--set systemReserved.pid=null --set cpuManagerPolicy=none",
+			"systemReserved remove pid" + andName + "systemReserved too"},
+	} {
+		t.Run(title, func(t *testing.T) {
+			wantAnswer(t, fakenode.Situation{Args: c.args, Make: func(n *fakenode.Node) { n.LaunchWithFlags("", c.dropIn) }},
+				inDropIn+c.want, "has no entry left")
+		})
+	}
+	wantAnswer(t, fakenode.Situation{Make: func(n *fakenode.Node) { n.Config["featureGates"] = map[string]bool{"Gone": true} }},
+		"config.yaml under featureGates remove Gone", andName)
+
+	// Programs get one action for each key.
+	n := newFakeNode(t)
+	n.LaunchWithFlags("", "featureGates: {Gone: true, Lost: true}")
+	said, _ := newOperator(n, nil).verify()
+	if first, second := said.Actions[0].Text, said.Actions[1].Text; strings.Contains(first, andName) || !strings.Contains(second, andName) {
+		t.Errorf("only the last removal should name the map:\n%s\n%s", first, second)
+	}
+}
+
+func TestEditOfAFlagHasTheFlagsSyntax(t *testing.T) {
+	for title, c := range map[string]struct {
+		flags, setting string
+		want           []string
+	}{
+		"no options": {"--cpu-manager-policy-options=full-pcpus-only=false", "cpuManagerPolicyOptions={}",
+			[]string{"remove --cpu-manager-policy-options", "config.yaml set cpuManagerPolicyOptions: {}"}},
+		"no reservations": {"--system-reserved=pid=9", "systemReserved={}", []string{"set --system-reserved="}},
+		"taints": {"--register-with-taints=x=y:NoSchedule",
+			`registerWithTaints=[{"key":"a","value":"b","effect":"NoSchedule"},{"key":"c","effect":"NoExecute"}]`,
+			[]string{"set --register-with-taints=a=b:NoSchedule,c:NoExecute"}},
+		"vmodule": {"--vmodule=a=1", `logging.vmodule=[{"filePattern":"b*","verbosity":4}]`, []string{"set --vmodule=b*=4"}},
+	} {
+		t.Run(title, func(t *testing.T) {
+			n := newFakeNode(t)
+			n.Config["cpuManagerPolicyOptions"] = map[string]any{"full-pcpus-only": "false"}
+			n.LaunchWithFlags(c.flags, "")
+			said, _ := newOperator(n, []string{"--set", c.setting, "--set", "memoryManagerPolicy=None"}).verify()
+			edits := slices.DeleteFunc(said.Fix, func(step string) bool {
+				return !strings.HasPrefix(step, "apply your change") || strings.Contains(step, "memoryManagerPolicy")
+			})
+			if !slices.EqualFunc(edits, c.want, strings.HasSuffix) {
+				t.Errorf("the edits are %q, want %q", edits, c.want)
+			}
+		})
+	}
+}
+
+func TestNoteOnASafeRestartAfterADrain(t *testing.T) {
+	says(t, "verify --set maxPods=5 ../../../testdata/trials/90-001-3/node.tar.gz", exitBad,
+		"to make a restart safe, also do this after the drain: if the drain leaves")
+}
