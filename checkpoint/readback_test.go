@@ -197,6 +197,20 @@ func TestCreateChecksOnlyPlainData(t *testing.T) {
 	}
 }
 
+// docs/switch.md gives this wrapper to programs that tolerate wrong checksums.
+func TestWrapperTurnsTheCheckOff(t *testing.T) {
+	c := resetOf("gpu-\xff")
+	m := checkpoint.NewManager(newMemStore())
+	if m.CreateCheckpoint("key", c) == nil {
+		t.Fatal("the value was written without the wrapper")
+	}
+	must(t, m.CreateCheckpoint("key", struct{ checkpoint.Checkpoint }{c}))
+	read := resetOf("")
+	if err := m.GetCheckpoint("key", read); !errors.Is(err, checkpoint.ErrCorruptCheckpoint) || read.Value != "gpu-\ufffd" {
+		t.Errorf("got %q and %v, want the stored value and a wrong checksum", read.Value, err)
+	}
+}
+
 func TestCreateWritesIfDecoderPanics(t *testing.T) {
 	writeAndRead(t, &neverRead{}, mergedOf(""))
 }

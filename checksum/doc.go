@@ -42,7 +42,7 @@
 //
 // # The check of the checkpoint manager
 //
-// The manager of package checkpoint refuses a write if such a value makes the checkpoint corrupt. The check follows three rules:
+// The manager of package checkpoint catches most such values, and refuses the write. The check follows three rules:
 //
 //   - It never reads the caller's value. It decodes the bytes into a new value of the same type.
 //   - It checks only plain data, in which each field is stored by JSON or is a mutex. That applies to nested structs and pointers,
@@ -53,6 +53,8 @@
 //
 // The manager also writes the file in these cases:
 //
+//   - An emptied map with the tag omitempty is left out of the bytes, and the decoder does not reset its receiver. The reader's
+//     constructor may have made that map, so the check cannot tell whether the file is readable.
 //   - There are too many combinations: more than ten maps and slices are empty, or fewer in a large file. A decoder that starts from
 //     a zero value avoids most combinations.
 //   - A map or slice is empty, and MarshalCheckpoint either gives other bytes on each call, or does not compute the checksum.
