@@ -134,6 +134,10 @@ func (r staticPodReader) matchInvalidFiles(
 			if observed == nil || hasValid || (hasMatch && entry.Outlived && !earlier.Outlived) {
 				continue
 			}
+			isBackupOfMatch := hasMatch && isNamedLikeManifest(earlier.File) && !isNamedLikeManifest(file.path)
+			if isBackupOfMatch && entry.Outlived == earlier.Outlived {
+				continue
+			}
 			// A copy such as api.yaml.orig that no kubelet accepts cannot have started a pod since it was written.
 			if file.releases == nil && !isNamedLikeManifest(file.path) && !r.isNewerThanPod(file.content.Written, uid, observed) {
 				continue
@@ -193,13 +197,13 @@ func (r staticPodReader) matchReferences(
 	for pod, copies := range manifests.valid {
 		allRefer := !slices.ContainsFunc(copies, func(m staticManifest) bool { return m.references == nil })
 		original := max(0, slices.IndexFunc(copies, func(m staticManifest) bool { return isNamedLikeManifest(m.path) }))
+		isNewToKubelet := slices.ContainsFunc(copies, func(m staticManifest) bool { return !r.hasStartedWith(m.written) })
 		for i, m := range copies {
 			podDependsOnIt := allRefer && i == original
 			if m.references == nil || !(podDependsOnIt || isNamedLikeManifest(m.path)) {
 				continue
 			}
-			entry := inventory.InvalidManifest{File: secret.Path(m.path), References: m.references,
-				Outlived: isRefusedByOwnKubelet && r.hasStartedWith(m.written)}
+			entry := inventory.InvalidManifest{File: secret.Path(m.path), References: m.references, Outlived: isRefusedByOwnKubelet && !isNewToKubelet}
 			if candidates := uids[pod]; podDependsOnIt && len(candidates) > 0 && evidence.Cgroups[candidates[0]] != nil {
 				entry.Pod = candidates[0]
 			}

@@ -245,7 +245,7 @@ func TestCommandWithASubstituteNameGetsANote(t *testing.T) {
 	private := collected(t, write("ip-10-0-7-8"))
 	for _, name := range []string{"ip-44-7-8-9", "master1.44.7.8.9.nip.io", "2a01-4f8--7.sslip.io"} {
 		archive := collected(t, write(name))
-		for _, line := range []string{drains + archive, drains + archive + " " + private} {
+		for _, line := range []string{drains + archive, drains + "-o json " + archive, drains + archive + " " + private} {
 			if _, out, _ := runCkpt(strings.Fields(line)...); strings.Count(out, note) != 1 {
 				t.Errorf("%s: want one note on the name:\n%s", line, out)
 			}

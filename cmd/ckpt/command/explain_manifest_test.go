@@ -70,23 +70,32 @@ func TestExplainRefusedManifest(t *testing.T) {
 // A kubelet logs a refusal again every 20 seconds, until the manifest is corrected.
 func TestExplainManifestThatWasCorrected(t *testing.T) {
 	const refusal = `"Could not process manifest file" err="invalid pod: name is needed for the pod" path="/etc/kubernetes/manifests/db.yaml"`
-	line := func(writer, clock, text string) string {
-		return fmt.Sprintf("Mar 03 %s %s: E0303 %[1]s.000000     900 file.go:187] %[3]s\n", clock, writer, text)
+	line := func(writer string, pid int, clock, text string) string {
+		return fmt.Sprintf("Mar 03 %s %s[%d]: E0303 %[1]s.000000 %7[3]d file.go:187] %[4]s\n", clock, writer, pid, text)
 	}
-	const kubelet = "node-a kubelet[900]"
-	refused, later := line(kubelet, "09:00:00", refusal), line(kubelet, "09:02:00", `"Other"`)
+	const kubelet = "node-a kubelet"
+	other := func(writer string, pid int, clocks ...string) (lines string) {
+		for _, clock := range clocks {
+			lines += line(writer, pid, clock, `"Other"`)
+		}
+		return lines
+	}
+	refused, later := line(kubelet, 900, "09:00:00", refusal), other(kubelet, 900, "09:02:00")
 	for title, c := range map[string]struct {
 		log        string
 		isResolved bool
 	}{
 		"two minutes later":    {refused + later, true},
 		"in reverse order":     {later + refused, true},
-		"in a long log":        {strings.Repeat(line(kubelet, "08:00:00", `"Other"`), 1500) + refused + later, true},
-		"after a restart":      {refused + line("node-a kubelet[901]", "09:30:00", `"Other"`), true},
-		"too soon":             {refused + line(kubelet, "09:01:59", `"Other"`), false},
-		"refused again":        {refused + later + line(kubelet, "09:02:20", refusal), false},
-		"only on another host": {refused + line("node-b kubelet[900]", "09:30:00", `"Other"`), false},
-		"by another program":   {refused + line("node-a kube-proxy[7]", "09:30:00", `"Other"`), false},
+		"in a long log":        {strings.Repeat(other(kubelet, 900, "08:00:00"), 1500) + refused + later, true},
+		"months ago":           {refused + later + strings.NewReplacer("Mar", "May", "E03", "E05").Replace(later), true},
+		"after a restart":      {refused + other(kubelet, 901, "09:30:00", "09:32:00"), true},
+		"too soon":             {refused + other(kubelet, 900, "09:01:59"), false},
+		"just restarted":       {refused + other(kubelet, 901, "09:30:00", "09:30:01"), false},
+		"in a crash loop":      {refused + other(kubelet, 901, "09:10:00") + other(kubelet, 902, "09:20:00"), false},
+		"refused again":        {refused + later + line(kubelet, 900, "09:02:20", refusal), false},
+		"only on another host": {refused + other("node-b kubelet", 900, "09:10:00", "09:30:00"), false},
+		"by another program":   {refused + other("node-a kube-proxy", 7, "09:10:00", "09:30:00"), false},
 	} {
 		want, wantCode := "correct /etc/kubernetes/manifests/db.yaml", exitBad
 		if c.isResolved {

@@ -306,3 +306,20 @@ func TestSkippedFileStaysMasked(t *testing.T) {
 		})
 	}
 }
+
+func TestMistakeInAManifestAndItsBackup(t *testing.T) {
+	n := controlPlaneOf(t, "1.35")
+	editManifest(n, "spec: {", "spec: {volumes: [{name: a}, {name: a}], ")
+	n.Others[apiManifest+".bak"] = n.Others[apiManifest]
+	root := writeEdited(t, n)
+	says(t, "verify --root "+root, exitBad, "correct /"+apiManifest+"\n")
+	saysNot(t, "verify --root "+root, ".bak")
+}
+
+// The pod ran from its backup, so the running kubelet has not accepted the reference.
+func TestBackupHasJustGotAReferenceToo(t *testing.T) {
+	root := withReference(t, "1.35", nil, func(n *fakenode.Node) { n.Others[manifestDir+"api.bak"] = n.Others[apiManifest] })
+	listenAsKubelet(t, root+"/var/lib/kubelet")
+	setModTime(t, root+"/"+manifestDir+"api.bak", time.Now().Add(time.Minute))
+	says(t, "verify --root "+root, exitBad, refusesPod)
+}

@@ -16,16 +16,17 @@ func withDefaultThresholds(n *fakenode.Node) {
 }
 
 func TestNoteOnThresholdsThatAChangeTurnsOff(t *testing.T) {
-	const others = "imagefs.available (15%), imagefs.inodesFree (5%), memory.available (100Mi) and nodefs.inodesFree (5%). To keep them, add"
+	const others = "imagefs.available (15%), imagefs.inodesFree (5%), memory.available (100Mi) and nodefs.inodesFree (5%). To keep them, set them"
 	for title, c := range map[string]struct {
 		args, dropIn string
 		merges       bool
 		want         string
 	}{
-		"one key":      {args: lowerDiskThreshold, want: others + " them with those values to evictionHard"},
+		"one key":      {args: lowerDiskThreshold, want: others},
 		"a map":        {args: `--set evictionHard={"nodefs.available":"5%"}`, want: others},
-		"a flag":       {args: "--set eviction-hard=nodefs.available<5%", want: others + " them with those values to --eviction-hard"},
+		"a flag":       {args: "--set eviction-hard=nodefs.available<5%", want: others},
 		"with steps":   {args: lowerDiskThreshold + " --set cpuManagerPolicy=none", want: others},
+		"as JSON":      {args: lowerDiskThreshold + " -o json", want: others},
 		"in a drop-in": {args: lowerDiskThreshold, dropIn: "evictionHard: {nodefs.available: 8%}"},
 		"merged":       {args: lowerDiskThreshold, merges: true},
 		"a typo":       {args: "--set evictionHard.memory.availble=1Gi"},
@@ -122,6 +123,14 @@ func TestEditOfAFlagHasTheFlagsSyntax(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRemovedFlagUncoversTheFile(t *testing.T) {
+	wantAnswer(t, fakenode.Situation{Args: "--set cpuManagerPolicyOptions={}", Make: func(n *fakenode.Node) {
+		n.StartContainers()
+		n.Config["cpuManagerPolicyOptions"] = map[string]any{"strict-cpu-reservation": "true"}
+		n.LaunchWithFlags("--cpu-manager-policy-options=full-pcpus-only=false", "")
+	}}, "so change that too: in /var/lib/kubelet/config.yaml set cpuManagerPolicyOptions: {}", "options=")
 }
 
 func TestNoteOnASafeRestartAfterADrain(t *testing.T) {

@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -53,6 +52,5 @@ func (an answerer) noteOnDroppedThresholds(a *Answer) string {
 		return ""
 	}
 	return "the change turns off the hard eviction " + words.Plural(count, "threshold ", "thresholds ") + words.And(dropped...) +
-		words.Plural(count, ". To keep it, add it with that value to ", ". To keep them, add them with those values to ") +
-		cmp.Or(an.edit.placeOf("evictionHard").Flag, "evictionHard")
+		words.Plural(count, ". To keep it, set it to that value", ". To keep them, set them to those values") + " where you make the change"
 }

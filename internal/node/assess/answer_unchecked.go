@@ -21,7 +21,6 @@ func qualifiedAnswerFor(s *Scenario) Answer {
 	an := answerer{newChecker(s)}
 	an.qualifyBySettings(&a)
 	an.qualifyByOutage(&a)
-	a.Notes = addOnce(a.Notes, NoteOnSubstituteName(s.Node, slices.Concat(a.Fix, a.Costs, a.Notes, []string{a.Next, a.WithSpecs})...))
 	a.Start = an.amendedStart(a.Start)
 	return a
 }

@@ -53,7 +53,6 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 		w.Notes = append(an.notesOnPlannedChange(), an.notesOnEditedConfig()...)
 	}
 	w.FirstLine = an.firstLine(a)
-	w.Notes = addOnce(w.Notes, an.noteOnDroppedThresholds(a))
 	w.Notes = addOnce(w.Notes, an.noteOnOtherFailure(a))
 	w.Notes = addOnce(w.Notes, an.restartNotes()...)
 	w.Notes = addOnce(w.Notes, an.manifestNotes()...)
@@ -296,6 +295,12 @@ func (an answerer) notesOnPlannedChange() (notes []string) {
 	})
 	for _, a := range withEditedFlags(flagEdits) {
 		notes = append(notes, "a flag overrides the configuration file: "+a.Text)
+	}
+	for _, a := range edits {
+		removesItsFlag := func(other Action) bool { return other.Kind == RemoveConfig && other.Field == a.Field }
+		if a.Flag == "" && slices.ContainsFunc(flagEdits, removesItsFlag) {
+			notes = append(notes, "without that flag, the value in a file applies, so change that too: "+a.Text)
+		}
 	}
 	if slices.ContainsFunc(flagEdits, an.command.editsUnit) {
 		notes = append(notes, "after you edit the unit, run "+reloadCommand)

@@ -112,6 +112,10 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	if !o.Brief && len(o.Settings) == 0 {
 		r.noteReseal()
 	}
+	for _, a := range r.Answers {
+		advice := slices.Concat(a.Fix, a.Costs, a.Notes, []string{a.Next, a.WithSpecs, r.KeepEdit})
+		r.Notes = addOnce(r.Notes, NoteOnSubstituteName(snap, advice...))
+	}
 	// With --strict, warnings make the outcome bad. It stays unknown if ckpt was denied access to a file that it needs.
 	if o.Strict && len(r.Warnings) > 0 && r.Denied == "" {
 		r.Outcome = Bad

@@ -192,6 +192,7 @@ func (r *Result) reportSnapshot() {
 	}
 	r.Notes = addOnce(r.Notes, SkippedReleaseNote(snap))
 	r.Notes = append(r.Notes, answerer{r.mainChecker()}.pitfalls(r.Main)...)
+	r.Notes = addOnce(r.Notes, answerer{r.mainChecker()}.noteOnDroppedThresholds(r.Main))
 	if r.IsPartialSOSReport() {
 		r.Notes = append(r.Notes, PartialSOSReportNote)
 	}

@@ -89,7 +89,7 @@ func (s *scanner) isResolved(f *Finding) bool {
 		return s.starts.hasAfter(kubeletStart, f.Newest)
 	}
 	if f.Effect == message.Skips {
-		return s.goesOnWithout(f)
+		return s.goesOnAfter(f.Newest)
 	}
 	if !f.delaysStart() {
 		return false

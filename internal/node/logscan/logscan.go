@@ -85,7 +85,7 @@ const (
 // Read scans a log, a pasted line or kubectl's output to its end, and reports the known messages in it. If reading
 // fails, it returns the error together with what it has found so far.
 func Read(in io.Reader) (*Report, error) {
-	s := scanner{findings: map[string]*Finding{}, starts: latestEvents{}, denials: latestEvents{}, entries: latestEvents{}}
+	s := scanner{findings: map[string]*Finding{}, starts: latestEvents{}, denials: latestEvents{}, activities: map[processDay]activity{}}
 	var err error
 	s.Lines, err = readRecords(in, s.add)
 	s.conclude()
@@ -101,8 +101,8 @@ type scanner struct {
 	// starts records when each pod started, by name, and when the kubelet started, under kubeletStart. denials records
 	// denied admissions, by the kubelet's process ID and the pod's UID.
 	starts, denials latestEvents
-	// entries records the newest entry of each program's log, by [Place.writer].
-	entries            latestEvents
+	// activities show whether a kubelet has stopped refusing a manifest.
+	activities         map[processDay]activity
 	hasRefusedManifest bool
 }
 
@@ -151,7 +151,7 @@ func (s *scanner) add(r *record) {
 		s.IsLog = s.NoEntries || r.looksLikeLog()
 	}
 	s.addStart(r)
-	s.addEntry(r)
+	s.addActivity(r)
 	matches := r.findMatches()
 	if matches == nil && r.isRoutine() {
 		return

@@ -1,9 +1,7 @@
 package logscan
 
 import (
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
@@ -48,24 +46,4 @@ func (r *record) readRefusedManifest(m match) Finding {
 	f.isVague = f.Values["path"] == ""
 	f.Cut = f.isVague && r.isTruncated
 	return f
-}
-
-// addEntry records how far the log of the program that wrote r goes. Reading the time of every line would more than double the
-// time of a scan. So before the first refusal, only the start of the text counts, where a log in reverse order has its newest lines.
-func (s *scanner) addEntry(r *record) {
-	const linesAtStart = 1000
-	if r.severity != noSeverity && (s.hasRefusedManifest || r.line <= linesAtStart) {
-		p := r.place()
-		s.entries.add(p.writer(), p)
-	}
-}
-
-// writer is equal for the lines of one program whose times are in the same time zone.
-func (p Place) writer() string { return " " + p.program + " " + strconv.Itoa(int(p.source)) }
-
-// goesOnWithout reports whether the kubelet's log goes on for two minutes after f, the last refusal of a manifest. By default,
-// a kubelet reads its manifests every 20 seconds, and logs each refusal again.
-func (s *scanner) goesOnWithout(f *Finding) bool {
-	elapsed, known := s.entries.latest(f.Newest.writer(), f.Newest).since(f.Newest)
-	return known && elapsed >= 2*time.Minute
 }

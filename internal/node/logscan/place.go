@@ -23,8 +23,8 @@ type Place struct {
 	// source says which part of the line at was read from. prefixAt is the time in the line's prefix, or zero if it has none.
 	source   timeSource
 	prefixAt time.Time
-	// program is the program that the line's prefix names, or "".
-	program string
+	// program and processID say who wrote the line. Each is "" if the line does not have it.
+	program, processID string
 }
 
 // A timeSource is a part of a line that has a time. Two sources may use different time zones without saying so.
@@ -58,6 +58,7 @@ func (r *record) place() Place {
 	p := r.loggedAt()
 	p.Line = r.line
 	p.Host, p.program = r.process()
+	p.processID = r.processID()
 	// The origin says whose times can be compared with each other.
 	switch {
 	case p.Host != "":
