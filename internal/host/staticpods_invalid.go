@@ -82,12 +82,16 @@ func (f invalidFile) isCommentedOut() bool {
 	return len(rest) < len(text) && len(bytes.Trim(rest, "- \t\r\n")) == 0
 }
 
-// skippedFiles returns the invalid files that are named like a manifest, apart from those that listed has already.
+// skippedFiles returns the invalid files that are named like a manifest, and are not commented out. It leaves out a file whose
+// error is already listed.
 func skippedFiles(manifests manifestFiles, listed []inventory.InvalidManifest) (skipped []inventory.InvalidManifest) {
 	for _, file := range manifests.invalid {
+		if !isNamedLikeManifest(file.path) || file.isCommentedOut() {
+			continue
+		}
 		entry := file.entry()
 		isListed := slices.ContainsFunc(listed, func(m inventory.InvalidManifest) bool { return m.File == entry.File && m.References == nil })
-		if isNamedLikeManifest(file.path) && !file.isCommentedOut() && !isListed {
+		if !isListed {
 			skipped = append(skipped, entry)
 		}
 	}

@@ -22,7 +22,8 @@ func removalText(removals ...*keyRemoval) string {
 	var keys []string
 	var emptiedMap string
 	for _, r := range removals {
-		keys, emptiedMap = append(keys, r.key), cmp.Or(r.emptiedMap, emptiedMap)
+		keys = append(keys, r.key)
+		emptiedMap = cmp.Or(r.emptiedMap, emptiedMap)
 	}
 	text := removals[0].lead + words.And(keys...)
 	if emptiedMap != "" {
@@ -41,7 +42,7 @@ func (a Action) withRemovalAfter(earlier []Action) Action {
 	}
 	removal := *a.removal
 	removal.emptiedMap = removal.ed.Node.Source.EmptiedMap(*a.edit, edits, removal.ed.Start.Release)
-	a.Text = strings.Replace(a.Text, removalText(a.removal), removalText(&removal), 1) // it may have an introduction
+	a.Text = strings.Replace(a.Text, removalText(a.removal), removalText(&removal), 1) // keep any words before the instruction
 	a.removal = &removal
 	return a
 }

@@ -103,6 +103,11 @@ func AnswerFor(s *Scenario) Answer {
 // hasProblems reports whether the answer has causes and actions. A bad answer always has, and an unknown one may.
 func (a *Answer) hasProblems() bool { return a.Outcome == Bad || len(a.Problems) > 0 }
 
+// advisesUsersChange reports whether one of the advised steps makes the change that the user asks about.
+func (a *Answer) advisesUsersChange() bool {
+	return slices.ContainsFunc(a.Actions, func(step Action) bool { return step.isUsersChange && !step.Instead })
+}
+
 // isStoppedByOtherProblem reports whether the answer is about a file that harms pods, on a node whose kubelet does not start
 // for another reason.
 func (a *Answer) isStoppedByOtherProblem() bool { return a.advice.nodeStops && !a.advice.stops }

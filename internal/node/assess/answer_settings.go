@@ -31,19 +31,20 @@ func (an answerer) uncheckedSettings() []config.Unchecked {
 	return unchecked
 }
 
-// noteOnDroppedThresholds names the hard eviction thresholds that a --set turns off, and that the steps of a do not set again. A
-// kubelet uses its default thresholds only if evictionHard has no key, and a flag replaces all thresholds of the files.
+// noteOnDroppedThresholds names the hard eviction thresholds that a --set turns off, unless an advised step sets them again. Setting
+// one threshold can turn off the others, because it replaces the kubelet's defaults. A flag also replaces the thresholds in the files.
 func (an answerer) noteOnDroppedThresholds(a *Answer) string {
-	steps := filter(a.Actions, func(step Action) bool { return !step.Instead })
-	mayMakeChange := !a.hasProblems() || slices.ContainsFunc(steps, func(step Action) bool { return step.isUsersChange })
+	mayMakeChange := !a.hasProblems() || a.advisesUsersChange()
 	if len(an.Settings) == 0 || !mayMakeChange || an.settings().Unreadable {
 		return ""
 	}
 	var dropped []string
 	before := config.Resolve(an.Node.Configured, an.Start.Release, nil)
 	for signal, threshold := range sorted.All(config.DroppedThresholds(before, an.settings())) {
-		setsItAgain := func(step Action) bool { return step.Kind == SetConfig && step.Field == "evictionHard."+signal }
-		if !slices.ContainsFunc(steps, setsItAgain) {
+		setsItAgain := func(step Action) bool {
+			return !step.Instead && step.Kind == SetConfig && step.Field == "evictionHard."+signal
+		}
+		if !slices.ContainsFunc(a.Actions, setsItAgain) {
 			dropped = append(dropped, signal+" ("+threshold+")")
 		}
 	}

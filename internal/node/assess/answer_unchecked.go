@@ -110,7 +110,7 @@ func (an answerer) qualifyBySettings(a *Answer) {
 		nextSteps = []string{"try the change on a test node first"}
 	}
 	// The steps of a bad answer would otherwise apply the change as if it had been checked.
-	if slices.ContainsFunc(a.Actions, func(step Action) bool { return step.isUsersChange && !step.Instead }) {
+	if a.advisesUsersChange() {
 		a.Actions = slices.Insert(slices.Clone(a.Actions), 0, Action{Kind: Manual, Text: strings.Join(nextSteps, "; ")})
 	}
 	var clauses []string
