@@ -63,7 +63,7 @@ type Options[T any] struct {
 	//
 	// Some old programs keep the members that they do not know, in their original order. The State cannot tell the changes of such a
 	// program from damage, so it fails with ErrDamaged. If only one byte has changed, the State takes that for damage and repairs it.
-	// The State can see that only as long as Export is set, and still returns the same bytes for the stored value.
+	// This repair works only while Export is set, and still returns the same bytes for the stored value.
 	//
 	// If Import is set and Export is not, the State adds members that the old program cannot decode. After a rollback, the old
 	// program then fails instead of starting with an empty state. This is not always possible; see

@@ -42,7 +42,7 @@
 //
 // # The check of the checkpoint manager
 //
-// The manager of package checkpoint catches most such values, and refuses the write. The check follows three rules:
+// The manager of package checkpoint catches most of the mistakes above, and refuses the write. The check follows three rules:
 //
 //   - It never reads the caller's value. It decodes the bytes into a new value of the same type.
 //   - It checks only plain data, in which each field is stored by JSON or is a mutex. That applies to nested structs and pointers,

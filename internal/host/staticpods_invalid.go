@@ -64,7 +64,8 @@ var (
 
 // entry returns what the snapshot records of the file, apart from its pod.
 func (f invalidFile) entry() inventory.InvalidManifest {
-	why, _, _ := strings.Cut(f.err.Error(), " of type: ") // the error for a key such as null goes on to quote the key's whole value
+	// The YAML error for a key such as null ends with the key's whole value, which may be secret.
+	why, _, _ := strings.Cut(f.err.Error(), " of type: ")
 	return inventory.InvalidManifest{File: secret.Path(f.path), Why: secret.Text(why), Releases: f.releases}
 }
 
@@ -192,7 +193,8 @@ func hasOnlyWordsOf(file, pod string) bool {
 // feature gate that forbids this, because an archive must serve a question about any release and any setting.
 //
 // A pod can have several manifests, such as api.yaml and api.bak. A kubelet runs one that it accepts, so the pod is lost only
-// if all have references. A backup is left out if another file is named like a manifest, or has no references.
+// if all have references. The loss is then recorded for the first file that is named like a manifest, or else for the first file.
+// Other files with references are returned only if they are named like a manifest.
 func (r staticPodReader) matchReferences(
 	manifests manifestFiles, uids map[node.Pod][]string, evidence inventory.Evidence,
 ) (all []inventory.InvalidManifest) {

@@ -17,7 +17,7 @@ type FitSteps struct {
 	Next, Then string
 	// Note says more about the steps, and may be "".
 	Note string
-	// NoteOnName is the result of [NoteOnSubstituteName] for the steps.
+	// NoteOnName says to use the node's real name, if the steps have a substitute for it. Otherwise it is "".
 	NoteOnName string
 }
 

@@ -106,7 +106,7 @@ func (ch checker) stepsBeforeRemoving(field string) (steps []Action) {
 // refusedManifests returns the manifests that this kubelet refuses, each once, and at most one for each running pod.
 func (ch checker) refusedManifests() (refused []inventory.InvalidManifest) {
 	for _, m := range ch.Node.Specs.InvalidManifests {
-		// A kubelet that has started with the manifest, and still runs its pod, knows better than ckpt.
+		// If this kubelet has started with the manifest and still runs its pod, it has accepted the manifest.
 		isAccepted := m.Outlived && m.Pod != "" && !isOtherRelease(ch.Node, ch.Start.Release)
 		isRepeat := hasManifestOf(refused, m.Pod)
 		if m.Pod == "" {

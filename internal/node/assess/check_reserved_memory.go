@@ -65,15 +65,14 @@ func (ch reservedMemorySumCheck) candidates(p problem.Problem) []candidate {
 	return slices.Concat(restore, adjustReservedMemory, adjustOthers)
 }
 
-// restoreDefaultThreshold returns a candidate that sets the threshold memory.available to its default, if evictionHard lacks it and
-// reservedMemory has exactly that much more than required. Setting any other key of evictionHard drops that default. Other
-// corrections would leave the node without memory eviction.
+// restoreDefaultThreshold returns a candidate that sets a missing memory.available to its default, if that makes the total fit.
+// A node loses this default when any other key of evictionHard is set. The other corrections would leave memory eviction off.
 func (ch reservedMemorySumCheck) restoreDefaultThreshold(total, required uint64) []candidate {
 	const signal, field = "memory.available", "evictionHard.memory.available"
 	threshold := config.DefaultThreshold(signal)
 	bytes, _ := bytesOf(threshold)
 	_, isSet := ch.settings().EvictionHard[signal]
-	// The user may have removed the threshold, or lowered a reservation by the same amount.
+	// The advice must not undo a --set that removes the threshold, or that lowers a reservation by the same amount.
 	undoesChange := ch.asksAbout(field) || (ch.asksAbout("kubeReserved", "systemReserved") && !ch.asksAbout("evictionHard"))
 	if isSet || total != required+bytes || undoesChange {
 		return nil

@@ -48,8 +48,8 @@ func (s Source) Edited(edits []Edit, releases []string) Source {
 	return s.withFiles(func(f File) File { return f.edited(byFile[f.Name]) })
 }
 
-// EmptiedMap returns the map in a drop-in whose last key the edit removal takes out, or "" if there is none. earlier are the edits
-// that are made before it. YAML reads a map's name without any key as null, which erases the keys of earlier files.
+// EmptiedMap returns the name of the map that a removal leaves empty in a drop-in, once the earlier edits are made too. It returns ""
+// if there is none. YAML reads a name with nothing under it as null, and that erases the keys that earlier files have set.
 func (s Source) EmptiedMap(removal Edit, earlier []Edit, release string) string {
 	isEditedFile := func(f File) bool { return f.Name == removal.Place.File }
 	if !slices.ContainsFunc(s.DropIns, isEditedFile) {

@@ -93,7 +93,7 @@ func (l Line) Repeats(flag string) bool {
 // TakesOnePair reports whether each occurrence of a flag must have exactly one KEY=VALUE, as with --cpu-manager-policy-options.
 func TakesOnePair(flag string) bool { return kindOf(flag) == "pair" }
 
-// LeavesFlagWithoutPair reports whether the edit would make a flag empty, although the kubelet of a release demands a KEY=VALUE in it.
+// LeavesFlagWithoutPair reports whether the edit empties a flag that must have a KEY=VALUE in this release.
 func (e Edit) LeavesFlagWithoutPair(release string) bool {
 	flag := flagTable().in(release).find(strings.TrimPrefix(e.Place.Flag, "--"))
 	return flag.kind == "pair" && flag.field == e.Field && FlagValue(e.Place.Flag, e.Value) == ""

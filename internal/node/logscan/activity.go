@@ -30,8 +30,8 @@ func (r *record) processID() string {
 	return firstGroup(journalProcess(), r.prefix)
 }
 
-// addActivity records the time of r, if it is an entry of a log. Reading the time of every line would more than double the time of a
-// scan. So before the first refusal, only the start of the text counts, where a log in reverse order has its newest lines.
+// addActivity records the time of r, if it is an entry of a log. Parsing the time of every line would make a scan more than twice as
+// slow, so it skips most lines before the first refusal. It keeps the first lines, because they are the newest in a reversed log.
 func (s *scanner) addActivity(r *record) {
 	const linesAtStart = 1000
 	if r.severity == noSeverity || (!s.hasRefusedManifest && r.line > linesAtStart) {
