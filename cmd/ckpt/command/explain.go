@@ -50,7 +50,7 @@ The exit codes are those of verify. A log that shows a fault gives exit code 1.
 A log gives exit code 0 only if a node was checked too. The exit code is 3 if
 the pod of --pod or the NUMA node of --numa is not found.`,
 		Example: `  ckpt explain
-  journalctl -u kubelet | sudo ckpt explain -
+  journalctl -u kubelet -o short-iso | sudo ckpt explain -
   kubectl describe pod dpdk-7x | ckpt explain -
   ckpt explain --cpu 5
   ckpt explain --pod dpdk-7x

@@ -9,12 +9,12 @@ import (
 // A kubelet does not log that a manifest has been corrected. It only stops repeating its refusal, by default every 20 seconds. So
 // the scanner records for how long each process has written to the log.
 
-// processDay identifies the entries of one process on one day. A long log is divided into days, because times without a year can
-// be compared only within a month.
+// processDay identifies the entries of one process on one day. A long log is divided into days, because a later process can get
+// the same ID.
 type processDay struct {
 	origin, program, processID string
 	source                     timeSource
-	day                        int
+	day                        time.Time
 }
 
 // activity has the oldest and the newest entry of a processDay.
@@ -30,18 +30,17 @@ func (r *record) processID() string {
 	return firstGroup(journalProcess(), r.prefix)
 }
 
-// addActivity records the time of r, if it is an entry of a log. Parsing the time of every line would make a scan more than twice as
-// slow, so it skips most lines before the first refusal. It keeps the first lines, because they are the newest in a reversed log.
+// addActivity records the time of r, if it is an entry of a log. For speed, it skips most lines before the first refusal. It keeps
+// the first lines, because they are the newest in a reversed log.
 func (s *scanner) addActivity(r *record) {
-	const linesAtStart = 1000
 	if r.severity == noSeverity || (!s.hasRefusedManifest && r.line > linesAtStart) {
 		return
 	}
 	if len(s.activities) >= maxTracked { // forget everything rather than grow without bound
 		clear(s.activities)
 	}
-	p := r.place()
-	key := processDay{p.origin, p.program, p.processID, p.source, p.at.YearDay()}
+	p := s.timeline.place(r)
+	key := processDay{p.origin, p.program, p.processID, p.source, p.sum.Truncate(day)}
 	a, found := s.activities[key]
 	if !found || a.first.isAfter(p) {
 		a.first = p
@@ -64,7 +63,7 @@ func (s *scanner) goesOnAfter(refusal Place) bool {
 			runTime, _ := a.last.since(a.first)
 			silence = min(silence, runTime)
 		}
-		if known && silence >= 2*time.Minute {
+		if known && silence >= 2*time.Minute && !a.last.mayBeYearBefore(refusal) {
 			return true
 		}
 	}

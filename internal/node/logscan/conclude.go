@@ -15,7 +15,7 @@ func (s *scanner) conclude() {
 	all := s.newestFirst()
 	for _, f := range all {
 		f.Pods = sorted.Keys(f.newestFor)
-		f.Resolved = s.isResolved(f)
+		f.Resolved = s.isResolved(f, f.Newest) && s.isResolved(f, f.finalPlace())
 		if f.isBarePanic && slices.ContainsFunc(all, f.followsMissingRecord) {
 			f.Entry = &message.ResizeCrash
 		}
@@ -47,7 +47,8 @@ func (s *scanner) conclude() {
 			continue
 		}
 		// The loop goes from the newest finding to the oldest, so s.Findings has only newer ones than f at this point.
-		isCurrent := !f.Resolved && !slices.ContainsFunc(s.Findings, f.isSupersededBy)
+		supersedes := func(newer *Finding) bool { return s.supersedes(newer, f) }
+		isCurrent := !f.Resolved && !slices.ContainsFunc(s.Findings, supersedes)
 		if isCurrent && s.Unknown == nil {
 			s.Unknown = f
 		}
@@ -79,28 +80,28 @@ func (s *scanner) newestFirst() []*Finding {
 	return all
 }
 
-// isResolved reports whether the log shows that the failure f is over: the kubelet that it stopped, or each pod that it
-// blocked, has started since, or the kubelet no longer refuses the manifest.
-func (s *scanner) isResolved(f *Finding) bool {
+// isResolved reports whether the log shows that an occurrence of the failure f is over: the kubelet that it stopped, or each pod
+// that it blocked, has started since, or the kubelet no longer refuses the manifest.
+func (s *scanner) isResolved(f *Finding, occurrence Place) bool {
 	if f.isUnordered { // without comparable times, no start is known to be later
 		return false
 	}
 	if f.Effect == message.Stops {
-		return s.starts.hasAfter(kubeletStart, f.Newest)
+		return s.kubeletStarts.hasAfter(kubeletStart, occurrence)
 	}
 	if f.Effect == message.Skips {
-		return s.goesOnAfter(f.Newest)
+		return s.goesOnAfter(occurrence)
 	}
 	if !f.delaysStart() {
 		return false
 	}
 	for _, pod := range f.Pods {
-		if !s.starts.hasAfter(pod, f.newestFor[pod]) {
+		if !s.podStarts.hasAfter(pod, f.newestFor[pod]) {
 			return false
 		}
 	}
-	// The newest occurrence may name no pod, so some pod must also have started after that occurrence.
-	return slices.ContainsFunc(f.Pods, func(pod string) bool { return s.starts.hasAfter(pod, f.Newest) })
+	// The occurrence may name no pod, so some pod must also have started after it.
+	return slices.ContainsFunc(f.Pods, func(pod string) bool { return s.podStarts.hasAfter(pod, occurrence) })
 }
 
 // ResolveBy marks each finding that kept pods from starting as resolved, if all those pods are running now. The caller
@@ -122,11 +123,13 @@ func (f *Finding) delaysStart() bool {
 	return blocksStart && listsAllPods
 }
 
-// isSupersededBy reports whether the failure f no longer matters, because other is a later failure that stops the
-// kubelet on the same host. It does not compare their times, so the caller must make sure that other is the newer of
-// the two.
-func (f *Finding) isSupersededBy(other *Finding) bool {
-	return other.Effect == message.Stops && other.Newest.Host == f.Newest.Host
+// supersedes reports whether the failure f no longer matters, because newer is a later failure that stops the kubelet on the
+// same host. It does not compare their times, so the caller must make sure that newer has the later one.
+func (s *scanner) supersedes(newer, f *Finding) bool {
+	if newer.Resolved && s.kubeletStarts.allPrecede(kubeletStart, f.finalPlace()) { // then newer may be from last year
+		return false
+	}
+	return newer.Effect == message.Stops && newer.Newest.Host == f.Newest.Host
 }
 
 // keepUndecidedPods narrows f, a message that may mean either that a pod was rejected or that its resize has to wait.

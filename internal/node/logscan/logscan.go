@@ -3,8 +3,8 @@
 //
 // The scanner first joins lines into records, and removes prefixes, line wrapping and export formats. A record matches a message
 // only if it contains all of the message's words, and comes from a program that can log that message. Whether a problem has been
-// resolved since is decided by times and hosts, never by the order of lines. A mangled log therefore gives the same answer as the
-// clean log, or a less certain one.
+// resolved since is decided by times and hosts. The order of lines only makes up for missing years. A mangled log therefore gives
+// the same answer as the clean log, or a less certain one.
 //
 // The scanner reads a stream in bounded memory and linear time. All text that it returns comes from the input, so it is untrusted
 // and may contain secrets.
@@ -63,6 +63,8 @@ type Finding struct {
 	// Unattributed is set if the message could be from another program, because nothing shows that the kubelet wrote it.
 	Unattributed bool
 
+	// first and last are the occurrences with the lowest and the highest line number.
+	first, last Place
 	// newestFor has the newest place for each of Pods.
 	newestFor map[string]Place
 	// isVague is set if every occurrence of the message lacks the cause of the failure, or some of the message's values.
@@ -79,13 +81,13 @@ type Finding struct {
 const (
 	maxFindings = 100    // in a report
 	maxPods     = 10     // that one finding lists
-	maxTracked  = 10_000 // events in one latestEvents
+	maxTracked  = 10_000 // starts, denials or activities
 )
 
 // Read scans a log, a pasted line or kubectl's output to its end, and reports the known messages in it. If reading
 // fails, it returns the error together with what it has found so far.
 func Read(in io.Reader) (*Report, error) {
-	s := scanner{findings: map[string]*Finding{}, starts: latestEvents{}, denials: latestEvents{}, activities: map[processDay]activity{}}
+	s := scanner{findings: map[string]*Finding{}, denials: latestEvents{}, activities: map[processDay]activity{}}
 	var err error
 	s.Lines, err = readRecords(in, s.add)
 	s.conclude()
@@ -95,19 +97,18 @@ func Read(in io.Reader) (*Report, error) {
 // scanner builds a Report from the records of a log, which it takes one at a time.
 type scanner struct {
 	Report
-	subject subject
+	subject  subject
+	timeline timeline
 	// findings maps a key that all repetitions of a message share to its finding.
 	findings map[string]*Finding
-	// starts records when each pod started, by name, and when the kubelet started, under kubeletStart. denials records
-	// denied admissions, by the kubelet's process ID and the pod's UID.
-	starts, denials latestEvents
+	// The starts of pods are kept apart, because the many pods of a long log must not crowd out the kubelet.
+	kubeletStarts, podStarts starts
+	// denials records denied admissions, by the kubelet's process ID and the pod's UID.
+	denials latestEvents
 	// activities show whether a kubelet has stopped refusing a manifest.
 	activities         map[processDay]activity
 	hasRefusedManifest bool
 }
-
-// kubeletStart is the name of the kubelet's own start among the starts of pods.
-const kubeletStart = ""
 
 // latestEvents records the latest place of some events, by origin and name. It is cleared if it grows too large.
 type latestEvents map[string]Place
@@ -129,11 +130,6 @@ func (events latestEvents) add(name string, p Place) Place {
 // returns the zero Place if there is none.
 func (events latestEvents) latest(name string, p Place) Place { return events[p.origin+name] }
 
-// hasAfter reports whether the event with this name is known to have happened after p, on the same host or in the same log.
-func (events latestEvents) hasAfter(name string, p Place) bool {
-	return events.latest(name, p).isAfter(p)
-}
-
 var (
 	logOrKubectl = lazyregexp.New(`(?m)^\s*(` + timePattern + `|Events:|QoS Class:|(NAMESPACE +)?(LAST SEEN +TYPE|NAME +READY +STATUS))` +
 		`|\b(Warning|Normal) +[A-Z]\w+ +(\d+[smhd]|\w+/)`)
@@ -150,6 +146,7 @@ func (s *scanner) add(r *record) {
 	if !s.IsLog {
 		s.IsLog = s.NoEntries || r.looksLikeLog()
 	}
+	s.timeline.follow(r)
 	s.addStart(r)
 	s.addActivity(r)
 	matches := r.findMatches()
@@ -192,12 +189,12 @@ func (s *scanner) addStart(r *record) {
 	// A kubelet starts its plugin manager once its managers have accepted their files. "Started kubelet" proves less,
 	// because it is logged before they read them.
 	if r.hasWords("startingkubeletpluginmanager") {
-		s.starts.add(kubeletStart, r.place())
+		s.kubeletStarts.add(kubeletStart, s.timeline.place(r))
 		return
 	}
 	if r.showsPodStart() {
 		if pod := s.podOf(r); pod != "" {
-			s.starts.add(pod, r.place())
+			s.podStarts.add(pod, s.timeline.place(r))
 		}
 	}
 }
@@ -214,7 +211,7 @@ func (r *record) showsPodStart() bool {
 // addMessage records m, a known message in the record r, as a finding. who is the program that wrote the record.
 func (s *scanner) addMessage(r *record, m match, who speaker) {
 	f := r.read(m)
-	f.Newest = r.place()
+	f.Newest = s.timeline.place(r)
 	// Other programs print a Common message too, and a line that was pasted alone may not show who wrote it.
 	f.Unattributed = m.entry.Rank == message.Common && who != kubelet && r.isPastedAlone(m)
 	pod := ""
@@ -323,7 +320,7 @@ func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 	default:
 		return
 	}
-	f.Newest = r.place()
+	f.Newest = s.timeline.place(r)
 	const noPod = ""
 	s.addFinding(f, noPod)
 }
@@ -353,7 +350,7 @@ func (s *scanner) addFinding(seen Finding, pod string) {
 	if f == nil {
 		s.makeRoom()
 		f = &seen // the first occurrence becomes the finding, and is counted below like any other
-		f.newestFor = map[string]Place{}
+		f.first, f.newestFor = seen.Newest, map[string]Place{}
 		s.findings[key] = f
 	}
 	f.addOccurrence(&seen)
@@ -379,7 +376,17 @@ func (f *Finding) addOccurrence(seen *Finding) {
 	if isNewer {
 		f.Newest = seen.Newest
 	}
+	f.last = seen.Newest
 	f.Count++
+}
+
+// finalPlace returns the last occurrence of f in the direction of the log. Normally that is f.Newest. It is another one if rotated
+// files are given newest first, or if an occurrence of last year looks newer.
+func (f *Finding) finalPlace() Place {
+	if f.first.follows(f.last) {
+		return f.first
+	}
+	return f.last
 }
 
 // addPod records that the message of f was logged about a pod at place, and keeps the newest place for each pod. Once

@@ -25,6 +25,9 @@ type Place struct {
 	prefixAt time.Time
 	// program and processID say who wrote the line. Each is "" if the line does not have it.
 	program, processID string
+	// position is where at lies on the timeline of the log.
+	position
+	timeline *timeline
 }
 
 // A timeSource is a part of a line that has a time. Two sources may use different time zones without saying so.
@@ -92,8 +95,8 @@ func (r *record) loggedAt() Place {
 		if shown == "" {
 			shown = at.Format("Jan 02 15:04:05")
 		}
-		if !prefixAt.IsZero() { // klog prints no year, so take that of the prefix
-			at = at.AddDate(prefixAt.Year(), 0, 0)
+		if !prefixAt.IsZero() && prefixAt.Year() != 0 {
+			at = withYearAndZone(at, prefixAt)
 		}
 		return Place{Time: shown, at: at, source: fromKlogHeader, prefixAt: prefixAt}
 	}
@@ -111,6 +114,21 @@ func (r *record) loggedAt() Place {
 	}
 	inText := string(anyTime().Find(head(r.text)))
 	return Place{Time: inText, at: parseTime(inText), source: fromText}
+}
+
+// withYearAndZone completes the time of a klog header so that it is closest to that of the line's prefix. The kubelet may log in
+// the prefix's time zone or in UTC, and the two times can lie on either side of New Year.
+func withYearAndZone(header, prefix time.Time) (closest time.Time) {
+	_, offset := prefix.Zone()
+	for year := prefix.Year() - 1; year <= prefix.Year()+1; year++ {
+		inUTC := header.AddDate(year, 0, 0)
+		for _, at := range []time.Time{inUTC, inUTC.Add(-time.Duration(offset) * time.Second)} {
+			if at.Sub(prefix).Abs() < closest.Sub(prefix).Abs() {
+				closest = at
+			}
+		}
+	}
+	return closest
 }
 
 // parseUnixTime parses a Unix time that has 10 digits for seconds, or 13 for milliseconds. The result is in UTC.
@@ -132,7 +150,10 @@ func parseTime(text string) time.Time {
 	return time.Time{}
 }
 
-const day = 24 * time.Hour
+const (
+	day   = 24 * time.Hour
+	month = 31 * day
+)
 
 // parseAge reads an age as kubectl prints it, such as 2d3h. The only units are d, h, m and s, because eventAge does not
 // match an age in years.
@@ -149,7 +170,11 @@ func parseAge(text string) time.Duration {
 
 // since returns how much later p is in time than other, and whether that is known.
 func (p Place) since(other Place) (elapsed time.Duration, known bool) {
-	return timeBetween(other.at, p.at)
+	if !p.needsTimeline(other) {
+		return timeBetween(other.at, p.at)
+	}
+	elapsed = p.sum.Sub(other.sum)
+	return elapsed, p.stretch == other.stretch || elapsed.Abs() <= month
 }
 
 // timeBetween returns how much later end is than start, and whether that is known. It is not known if either time is
@@ -166,7 +191,7 @@ func timeBetween(start, end time.Time) (elapsed time.Duration, known bool) {
 	inYearZero := func(t time.Time) time.Time { return t.AddDate(-t.Year(), 0, 0) }
 	elapsed = inYearZero(end).Sub(inYearZero(start))
 	elapsed -= elapsed.Round(year) // take the shorter way round, so that 1 January is just after 31 December
-	return elapsed, elapsed.Abs() <= 31*day
+	return elapsed, elapsed.Abs() <= month
 }
 
 // isAfter reports whether the log proves that p came after other. Both must have a time, and be from the same host or
@@ -177,9 +202,16 @@ func (p Place) isAfter(other Place) bool {
 }
 
 // newerFirst is a comparison for sorting. The result is negative if p is newer than other, and positive if it is older.
-// If the times are equal or cannot be compared, the later line counts as newer.
+// If the times are equal or missing, the later line counts as newer.
 func (p Place) newerFirst(other Place) int {
-	if otherIsLaterBy, known := other.since(p); known && otherIsLaterBy != 0 {
+	otherIsLaterBy, known := other.since(p)
+	isGuess := !known && p.needsTimeline(other)
+	switch {
+	case isGuess && p.longGaps != other.longGaps && p.follows(other):
+		return -1
+	case isGuess && p.longGaps != other.longGaps:
+		return 1
+	case (known || isGuess) && otherIsLaterBy != 0:
 		return cmp.Compare(otherIsLaterBy, 0)
 	}
 	return cmp.Compare(other.Line, p.Line)
