@@ -41,7 +41,7 @@ func (r *reader) addStaticSpecs(evidence inventory.Evidence) {
 		return staticPodReader{r.snap, r.files, r.loggedPods}.readStaticPods(evidence)
 	})
 	r.snap.Specs.ManifestDir, r.snap.Specs.InvalidManifests = static.Dir, static.Invalid
-	r.snap.Specs.UnreadManifests = static.Unread
+	r.snap.Specs.UnreadManifests, r.snap.Specs.ManifestCopies = static.Unread, static.Copies
 	if r.snap.InstalledSettings().Unreadable { // staticPodPath and staticPodURL are then unknown
 		r.snap.Specs.ManifestDir = inventory.DirUnknown
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -32,8 +31,8 @@ type staticManifest struct {
 	written time.Time
 	// references are the fields that refer to API objects.
 	references []string
-	// isRefused is set if other releases than the node's own refuse the file.
-	isRefused bool
+	// refusedBy are the releases that refuse the file for another reason. The node's own is not among them.
+	refusedBy []string
 }
 
 // manifestFiles are the files of the kubelet's staticPodPath.
@@ -52,7 +51,7 @@ type staticPodReader struct {
 
 // readStaticPods returns the static pods that the next kubelet will be given, sorted by name. evidence says which pods the
 // node has now. Pods are matched to manifests by name, because the UID is a hash that depends on the kubelet's build. A pod
-// is left out if it has several different manifests, or if its UID cannot be determined.
+// is left out if its UID cannot be determined.
 //
 // The result's field Dir says what it means if a running static pod is not in the list. With DirUnknown, the pod may still have a
 // manifest. With any other value, the pod has no manifest, and the next kubelet will stop it.
@@ -61,12 +60,14 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 	uids, allIdentified := r.staticPodUIDs(evidence)
 	mayTrustDir := allIdentified && r.missingManifestStopsPod()
 	anyLeftOut := false
-	for name, copies := range manifests.valid {
-		manifest := copies[0]
-		differs := func(other staticManifest) bool { return !reflect.DeepEqual(other.spec, manifest.spec) }
-		if slices.ContainsFunc(copies, differs) { // such as a backup of the manifest with other resources
-			anyLeftOut = true
-			continue
+	for name := range manifests.valid {
+		copies := manifests.copiesOf(name)
+		manifest, changed := r.manifestToRun(name, copies)
+		if len(copies) > 1 && dirState == inventory.DirRead { // otherwise the kubelet may run a file that was not read
+			static.Copies = append(static.Copies, describeCopies(name, copies))
+		}
+		if r.isUnread(manifest, uids[name], evidence) {
+			static.Unread = append(static.Unread, secret.Path(manifest.path))
 		}
 		spec := *manifest.spec
 		// The manifest has a name such as etcd, but the kubelet appends the node's name and calls the pod etcd-node1.
@@ -76,7 +77,7 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 			static.Specs = append(static.Specs, spec)
 			continue
 		}
-		spec.UID, spec.Manifest = r.matchManifest(manifest, uids[name], evidence)
+		spec.UID, spec.Manifest = r.matchManifest(manifest.spec, changed, uids[name], evidence)
 		if spec.UID == "" {
 			anyLeftOut = true
 			continue
@@ -92,7 +93,8 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 		static.Invalid = slices.Concat(r.matchReferences(manifests, uids, evidence), r.matchInvalidFiles(manifests, uids, evidence))
 	}
 	static.Invalid = append(static.Invalid, skippedFiles(manifests, static.Invalid)...)
-	static.Unread = r.unreadManifests(manifests, uids, evidence)
+	slices.Sort(static.Unread)
+	slices.SortFunc(static.Copies, func(a, b inventory.ManifestCopies) int { return strings.Compare(a.Pod, b.Pod) })
 	slices.SortFunc(static.Specs, func(a, b inventory.Spec) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Namespace, b.Namespace))
 	})
@@ -144,19 +146,19 @@ func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[no
 	return uids, allIdentified
 }
 
-// matchManifest picks the static pod that was created from a manifest; uids are the pods that have the manifest's name. It
-// returns the pod's UID, or "" if the pod cannot be identified.
+// matchManifest picks the static pod that was created from a manifest with this spec; uids are the pods that have the manifest's
+// name. It returns the pod's UID, or "" if the pod cannot be identified.
 //
 // The second result says how the manifest has changed since the pod was created. That matters if somebody has edited the
 // manifest while the kubelet was down, because the next kubelet will then replace the pod.
 //   - Edited: the manifest's containers or requests are no longer those of the pod.
-//   - Rewritten: ckpt sees no difference, but the file is newer than the pod and than the kubelet's last start.
+//   - Rewritten: ckpt sees no difference, but the manifest has changed since the pod's creation and since the kubelet's last start.
 //   - Unedited: there is no sign of a change.
-func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, evidence inventory.Evidence) (
+func (r staticPodReader) matchManifest(spec *inventory.Spec, changed time.Time, uids []string, evidence inventory.Evidence) (
 	string, inventory.ManifestState,
 ) {
 	allocated := allocatedPods(r.snap)
-	differsFromManifest := func(uid string) bool { return !describesPod(manifest.spec, allocated[uid], evidence.Cgroups[uid]) }
+	differsFromManifest := func(uid string) bool { return !describesPod(spec, allocated[uid], evidence.Cgroups[uid]) }
 	if len(uids) > 1 {
 		uids = slices.DeleteFunc(slices.Clone(uids), differsFromManifest)
 	}
@@ -165,7 +167,7 @@ func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, e
 	}
 	uid := uids[0]
 	// Unless the manifest sets a UID, the kubelet computes one as a hash, which an edit changes.
-	uidIsHash := manifest.spec.UID == "" && running.IsStaticUID(uid)
+	uidIsHash := spec.UID == "" && running.IsStaticUID(uid)
 	editMayBePending := uidIsHash && !r.snap.Kubelet.Running // a running kubelet replaces a pod whose manifest changes
 	if differsFromManifest(uid) {
 		if editMayBePending {
@@ -173,13 +175,13 @@ func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, e
 		}
 		return "", "" // no edit explains the difference, so the pod does not come from this manifest
 	}
-	uidCanComeFromManifest := uidIsHash || manifest.spec.UID == uid
+	uidCanComeFromManifest := uidIsHash || spec.UID == uid
 	if !uidCanComeFromManifest {
 		return "", ""
 	}
 	// A manifest that is older than the kubelet's last start has already been read by that kubelet.
-	writtenSinceLastStart := editMayBePending && manifest.written.After(lastStart(r.files))
-	if writtenSinceLastStart && r.isNewerThanPod(manifest.written, uid, evidence.Cgroups[uid]) {
+	writtenSinceLastStart := editMayBePending && changed.After(lastStart(r.files))
+	if writtenSinceLastStart && r.isNewerThanPod(changed, uid, evidence.Cgroups[uid]) {
 		return uid, inventory.Rewritten
 	}
 	return uid, inventory.Unedited
@@ -288,29 +290,19 @@ func (r staticPodReader) parseManifests(paths []string) (manifestFiles, inventor
 		name := node.Pod{Namespace: spec.Namespace, Name: spec.Name + "-" + r.snap.Name} // the kubelet appends the node's name
 		if isValidPodName(name) {
 			found.valid[name] = append(found.valid[name], staticManifest{path: file, spec: spec, written: content.Written,
-				references: pod.References, isRefused: refusing != nil})
+				references: pod.References, refusedBy: refusing})
 		}
 	}
 	return found, dirState
 }
 
-// unreadManifests returns the sorted paths of the valid manifests that no kubelet has read since their edit.
-func (r staticPodReader) unreadManifests(manifests manifestFiles, uids map[node.Pod][]string, evidence inventory.Evidence) (paths []string) {
+// isUnread reports whether no kubelet has read a manifest since its edit. uids are the pods that have its name, a running one first.
+func (r staticPodReader) isUnread(m staticManifest, uids []string, evidence inventory.Evidence) bool {
 	if !r.snap.Live || r.snap.Kubelet.Running { // the times in a copy mean nothing, and a running kubelet reads each edit
-		return nil
+		return false
 	}
-	started := lastStart(r.files)
-	for pod, copies := range manifests.valid {
-		for _, m := range copies {
-			candidates := uids[pod] // a running pod comes first
-			hasNewerPod := len(candidates) > 0 && !r.isNewerThanPod(m.written, candidates[0], evidence.Cgroups[candidates[0]])
-			if m.written.After(started) && !hasNewerPod {
-				paths = append(paths, secret.Path(m.path))
-			}
-		}
-	}
-	slices.Sort(paths)
-	return paths
+	hasNewerPod := len(uids) > 0 && !r.isNewerThanPod(m.written, uids[0], evidence.Cgroups[uids[0]])
+	return m.written.After(lastStart(r.files)) && !hasNewerPod
 }
 
 // isNewerThanPod reports whether a manifest was written after a container of the pod with this UID was created. observed is

@@ -64,9 +64,10 @@ var (
 
 // entry returns what the snapshot records of the file, apart from its pod.
 func (f invalidFile) entry() inventory.InvalidManifest {
-	// The YAML error for a key such as null ends with the key's whole value, which may be secret.
-	why, _, _ := strings.Cut(f.err.Error(), " of type: ")
-	return inventory.InvalidManifest{File: secret.Path(f.path), Why: secret.Text(why), Releases: f.releases}
+	// The YAML error for a key such as null ends with the key's whole value, which may be secret. Masking comes first, because it
+	// needs the closing quote of a value.
+	why, _, _ := strings.Cut(secret.Text(f.err.Error()), " of type: ")
+	return inventory.InvalidManifest{File: secret.Path(f.path), Why: why, Releases: f.releases}
 }
 
 // stem returns the file's name without its extension.
@@ -134,7 +135,7 @@ func (r staticPodReader) matchInvalidFiles(
 		for pod, candidates := range uids {
 			uid := candidates[0] // a running pod comes first
 			observed := evidence.Cgroups[uid]
-			hasValid := slices.ContainsFunc(manifests.valid[pod], func(m staticManifest) bool { return !m.isRefused || file.releases == nil })
+			hasValid := slices.ContainsFunc(manifests.valid[pod], func(m staticManifest) bool { return m.refusedBy == nil || file.releases == nil })
 			earlier, hasMatch := byPod[uid]
 			if observed == nil || hasValid || (hasMatch && entry.Outlived && !earlier.Outlived) {
 				continue

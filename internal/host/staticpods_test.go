@@ -34,10 +34,11 @@ func TestStaticPodSpecs(t *testing.T) {
 		"directory":            {nil, "2"},
 		"flag names a file":    {[]layer{withFlag, {"etc/one.yaml": edited}}, "4"},
 		"equal copy":           {[]layer{{"etc/m/etcd.bak": etcdManifest}}, "2"},
-		"copy that differs":    {[]layer{{"etc/m/etcd.bak": edited}}, ""},
+		"earlier copy":         {[]layer{{"etc/m/etcd.bak": edited}}, "2"},
+		"later copy":           {[]layer{{"etc/m/etcd.yaml.bak": edited}}, "4"},
 		"two pods of its name": {[]layer{{"var/log/pods/default_etcd-n1_" + strings.Repeat("f", 32) + "/c/0.log": ""}}, ""},
 		"second document":      {[]layer{{"etc/m/etcd.yaml": etcdManifest + "\n---\n" + edited}}, "2"},
-		"copy with half a GPU": {[]layer{{"etc/m/etcd.bak": strings.Replace(etcdManifest, "cpu: 2", "cpu: 4, a.io/gpu: 0.5", 1)}}, "2"},
+		"copy with half a GPU": {[]layer{{"etc/m/etcd.yml": strings.Replace(etcdManifest, "cpu: 2", "cpu: 4, a.io/gpu: 0.5", 1)}}, "2"},
 		"damaged":              {[]layer{{"etc/m/etcd.yaml": etcdManifest[:40]}}, ""},
 	} {
 		got := ""

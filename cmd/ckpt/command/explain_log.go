@@ -271,6 +271,7 @@ func (o *explainOptions) printLogs(
 		if hasNode {
 			// A message that a pod had to wait is out of date if the pod runs now.
 			file.Log.ResolveBy(func(pod string) bool { return runsOn(explained.Node, pod) })
+			file.Log.ReopenRefusals(explained.RefusesManifest)
 			outcome = report.LogOutcomeOn(file.Log, nodeOutcome)
 		}
 		code = assess.Worse(code, outcome)

@@ -200,36 +200,6 @@ func TestOldCopyWithAMistakeWasNoManifest(t *testing.T) {
 	saysAlsoOfArchive(t, root, exitGood, "the kubelet stops static pods")
 }
 
-// A kubelet runs one of the manifests that it accepts.
-func TestPodWithSeveralManifests(t *testing.T) {
-	for name, c := range map[string]struct {
-		refers         map[string]bool // by the name of the file
-		code           int
-		want, unwanted string
-	}{
-		"only the backup refers": {map[string]bool{"api.bak": true, "api.yaml": false}, exitGood, "will start", "api.bak"},
-		"only the manifest refers": {map[string]bool{"api.yaml": true, "api.yaml.bak": false}, exitGood,
-			"will skip the manifest /" + apiManifest, refusesPod},
-		"both refer":         {map[string]bool{"api.bak": true, "api.yaml": true}, exitBad, "api.yaml so that it refers to no API object", "api.bak"},
-		"only backups exist": {map[string]bool{"api.bak": true, "api.old": true}, exitBad, "api.bak so that it refers to no API object", "api.old"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			root := withReference(t, "1.33", nil, func(n *fakenode.Node) {
-				texts := map[bool]string{true: n.Others[apiManifest], false: controlPlaneOf(t, "1.33").Others[apiManifest]}
-				delete(n.Others, apiManifest)
-				for file, refers := range c.refers {
-					n.Others[manifestDir+file] = texts[refers]
-				}
-			})
-			for _, node := range []string{"--root " + root, collected(t, root)} {
-				says(t, "verify --kubelet next "+node, c.code, c.want)
-				saysNot(t, "verify --kubelet next "+node, c.unwanted)
-			}
-		})
-	}
-}
-
 func TestBackupWithAReferenceDoesNotBlockARepair(t *testing.T) {
 	n, root := pinnedControlPlane(t), t.TempDir()
 	n.Others[manifestDir+"api.bak"] = strings.Replace(n.Others[apiManifest], "spec: {", "spec: {serviceAccountName: api, ", 1)
@@ -288,6 +258,7 @@ func TestSkippedFileStaysMasked(t *testing.T) {
 		"password: *walnut",
 		"password: {{ walnut }}",
 		"password: !!int walnut",
+		`password: !!float "walnut of type: nut"`,
 		"null: {password: walnut}",
 		"~: walnut",
 		`{"password": walnut}`,

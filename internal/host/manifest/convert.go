@@ -53,6 +53,7 @@ func storeFacts(v Facts) storedFacts {
 		PastLimit:           v.PastLimit,
 		BrokenLink:          storedLink(v.BrokenLink),
 		UnreadManifests:     v.StaticPods.Unread,
+		ManifestCopies:      collections.MapSlice(v.StaticPods.Copies, storeCopies),
 		InvalidManifests: collections.MapSlice(v.StaticPods.Invalid, func(m inventory.InvalidManifest) storedInvalidManifest {
 			return storedInvalidManifest(m)
 		}),
@@ -90,7 +91,18 @@ func loadFacts(s storedFacts) Facts {
 func loadStaticPods(s storedFacts) inventory.StaticPods {
 	loadInvalid := func(m storedInvalidManifest) inventory.InvalidManifest { return inventory.InvalidManifest(m) }
 	return inventory.StaticPods{Specs: collections.MapSlice(s.StaticPods, loadSpec), Dir: s.ManifestDir,
-		Invalid: collections.MapSlice(s.InvalidManifests, loadInvalid), Unread: s.UnreadManifests}
+		Invalid: collections.MapSlice(s.InvalidManifests, loadInvalid), Unread: s.UnreadManifests,
+		Copies: collections.MapSlice(s.ManifestCopies, loadCopies)}
+}
+
+func storeCopies(v inventory.ManifestCopies) storedManifestCopies {
+	store := func(c inventory.ManifestCopy) storedManifestCopy { return storedManifestCopy(c) }
+	return storedManifestCopies{Pod: v.Pod, Files: collections.MapSlice(v.Files, store)}
+}
+
+func loadCopies(s storedManifestCopies) inventory.ManifestCopies {
+	load := func(c storedManifestCopy) inventory.ManifestCopy { return inventory.ManifestCopy(c) }
+	return inventory.ManifestCopies{Pod: s.Pod, Files: collections.MapSlice(s.Files, load)}
 }
 
 func storeCgroups(v node.ReservedCgroups) storedCgroups {

@@ -60,6 +60,7 @@ type storedFacts struct {
 	BrokenLink       storedLink              `json:"brokenLink,omitzero"`
 	InvalidManifests []storedInvalidManifest `json:"invalidManifests,omitzero"`
 	UnreadManifests  []string                `json:"unreadManifests,omitzero"`
+	ManifestCopies   []storedManifestCopies  `json:"manifestCopies,omitzero"`
 }
 
 type storedDeviceFileTimes struct {
@@ -80,6 +81,18 @@ type storedInvalidManifest struct {
 
 	References []string `json:"references,omitzero"`
 	Outlived   bool     `json:"outlived,omitzero"`
+}
+
+type storedManifestCopies struct {
+	Pod   string               `json:"pod"`
+	Files []storedManifestCopy `json:"files"`
+}
+
+type storedManifestCopy struct {
+	File          string   `json:"file"`
+	Invalid       bool     `json:"invalid,omitzero"`
+	RefusedBy     []string `json:"refusedBy,omitzero"`
+	HasReferences bool     `json:"hasReferences,omitzero"`
 }
 
 type storedIndex struct {

@@ -154,7 +154,7 @@ func (ev evictor) pauseInstructions(effect inventory.DrainEffect, pods []startup
 	case inventory.LeavesStatic:
 		manifests := ev.manifestsOf(pods)
 		wait := ", and wait until " + words.Plural(count, "the pod has", "the pods have") + " stopped"
-		return "move " + manifests + " out of " + ev.manifestDir() + wait, "move " + manifests + " back"
+		return "move " + manifests + ev.outOfManifestDir(pods...) + wait, "move " + manifests + " back"
 	case inventory.LeavesDaemonSet:
 		daemonSets := words.Plural(count, "the DaemonSet of ", "the DaemonSets of ") + names
 		return "keep " + daemonSets + " off this node", "let " + daemonSets + " run on this node again"
@@ -172,9 +172,16 @@ func (ev evictor) manifestsOf(pods []startup.Holder) string {
 	return words.Plural(len(pods), "the manifest of static pod ", "the manifests of static pods ") + namedPods(ev.Node, pods)
 }
 
-// manifestDir names the directory that has the manifests of static pods.
-func (ev evictor) manifestDir() string {
-	return cmp.Or(ev.Node.Source.StaticPodPath(), "the staticPodPath")
+// outOfManifestDir returns the words that say from where the manifests of static pods must be moved to stop those pods.
+func (ev evictor) outOfManifestDir(pods ...startup.Holder) string {
+	text := " out of " + cmp.Or(ev.Node.Source.StaticPodPath(), "the staticPodPath")
+	for _, h := range pods {
+		isOfPod := func(copies inventory.ManifestCopies) bool { return copies.Pod == ev.Node.PodName(h.Pod) }
+		if slices.ContainsFunc(ev.Node.Specs.ManifestCopies, isOfPod) { // the kubelet would run a copy that stays
+			return text + " together with all backups"
+		}
+	}
+	return text
 }
 
 // stopAction returns an action with the instruction text that stops the given pods. In a simulation, it removes them

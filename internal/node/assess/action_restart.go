@@ -46,7 +46,7 @@ func (ev evictor) removeRejected(pods []startup.Holder) (actions []Action) {
 		actions = append(actions, ev.lookForRejected(groups.unnamed))
 	}
 	for _, h := range groups.static {
-		text := "if the kubelet rejects static pod " + podName(ev.Node, h.Pod) + ", move its manifest out of " + ev.manifestDir() +
+		text := "if the kubelet rejects static pod " + podName(ev.Node, h.Pod) + ", move its manifest" + ev.outOfManifestDir(h) +
 			", and back once the pod is gone"
 		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf([]startup.Holder{h}), IfRejected: true})
 	}
@@ -92,7 +92,7 @@ func (ev evictor) recreateEach(pods []startup.Holder) []Action {
 	actions := ev.deletePods(filter(pods, func(h startup.Holder) bool { return !ev.podBeforeActions(h.Pod).IsStatic() }))
 	// A static pod is admitted anew only if its manifest goes away and comes back. kubectl would delete only its mirror pod.
 	if static := ev.byAccess(pods).static; static != nil {
-		text := "move " + ev.manifestsOf(static) + " out of " + ev.manifestDir() +
+		text := "move " + ev.manifestsOf(static) + ev.outOfManifestDir(static...) +
 			", and back once " + words.Plural(len(static), "the pod has", "the pods have") + " stopped"
 		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(static)})
 	}

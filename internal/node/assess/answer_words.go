@@ -26,6 +26,8 @@ type Wording struct {
 	// WithSpecs is the line that asks again with a list of pods.
 	WithSpecs string
 	Notes     []string
+	// ManifestNotes are those of the Notes that are about the manifests of static pods.
+	ManifestNotes []string
 
 	// reasons are those of the Causes that SentenceWithReasons has too.
 	reasons []string
@@ -55,7 +57,8 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 	w.FirstLine = an.firstLine(a)
 	w.Notes = addOnce(w.Notes, an.noteOnOtherFailure(a))
 	w.Notes = addOnce(w.Notes, an.restartNotes()...)
-	w.Notes = addOnce(w.Notes, an.manifestNotes()...)
+	w.ManifestNotes = an.manifestNotes()
+	w.Notes = addOnce(w.Notes, w.ManifestNotes...)
 	if !a.hasProblems() { // otherwise the solution has this note
 		w.Notes = addOnce(w.Notes, an.evict.pinningNote())
 	}

@@ -142,7 +142,7 @@ func (ch checker) podsWithDeletedManifest() []startup.Holder {
 }
 
 // manifestNotes returns notes on the manifests that no problem names: those that the kubelet refuses without stopping
-// a pod, and those that no kubelet has read since their edit.
+// a pod, those that describe the same pod, and those that no kubelet has read since their edit.
 func (ch checker) manifestNotes() (notes []string) {
 	if ch.File != "" || ch.Node.Only != "" {
 		return nil
@@ -154,11 +154,33 @@ func (ch checker) manifestNotes() (notes []string) {
 			notes = append(notes, "the kubelet will skip the manifest "+m.File+", which is invalid: "+ch.whyRefused(m))
 		}
 	}
+	notes = addOnce(notes, ch.noteOnCopies())
 	if n := len(unread); n > 0 {
 		notes = append(notes, "no kubelet has read "+words.And(unread...)+words.Plural(n, " since it was", " since they were")+
 			" edited, and ckpt has checked only a part of "+words.Plural(n, "it", "them"))
 	}
 	return notes
+}
+
+// noteOnCopies says which file the kubelet runs for each pod with several manifests. It returns "" if there is no such pod.
+func (ch checker) noteOnCopies() string {
+	var choices []string
+	for _, copies := range ch.Node.Specs.ManifestCopies {
+		chosen := copies.ChosenBy(ch.settings())
+		if chosen < 0 {
+			continue
+		}
+		var others []string
+		for _, c := range slices.Concat(copies.Files[:chosen], copies.Files[chosen+1:]) {
+			others = append(others, c.File)
+		}
+		choices = append(choices, copies.Files[chosen].File+" instead of "+words.And(others...))
+	}
+	if choices == nil {
+		return ""
+	}
+	return "the kubelet runs " + strings.Join(choices, ", and ") +
+		", because the last valid manifest by name wins for each pod; keep backups outside the directory"
 }
 
 func podsLackingManifest(inv *inventory.Inventory) (pods []startup.Holder) {

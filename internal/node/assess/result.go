@@ -10,7 +10,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -186,6 +188,12 @@ func (r *Result) UncheckedRejections() []string {
 		releases = append(releases, a.Release)
 	}
 	return config.UncheckedRejections(releases)
+}
+
+// RefusesManifest reports whether the kubelet of the main answer refuses the manifest at this path.
+func (r *Result) RefusesManifest(path string) bool {
+	hasPath := func(m inventory.InvalidManifest) bool { return m.File == secret.Path(path) }
+	return slices.ContainsFunc(r.mainChecker().refusedManifests(), hasPath)
 }
 
 // BySimulationAlone returns a copy of the result whose answers rest only on the simulation, and do not take the running

@@ -103,6 +103,36 @@ type StaticPods struct {
 	Invalid []InvalidManifest
 	// Unread are the paths of the manifests that no kubelet has read since their edit, and in which ckpt finds no mistake.
 	Unread []string
+	// Copies has an entry for each pod with several manifests.
+	Copies []ManifestCopies
+}
+
+// ManifestCopies are the files that describe one static pod.
+type ManifestCopies struct {
+	Pod   string         // as namespace/name
+	Files []ManifestCopy // sorted by name
+}
+
+// ManifestCopy is one of several files that describe the same static pod.
+type ManifestCopy struct {
+	File string
+	// Invalid is set if the node's own release refuses the file. RefusedBy are other releases that do. Neither covers references.
+	Invalid   bool
+	RefusedBy []string
+	// HasReferences is set if the manifest refers to API objects.
+	HasReferences bool
+}
+
+// ChosenBy returns the index of the file that the kubelet with these settings runs, which is the last one that it accepts. It
+// returns -1 if the kubelet accepts none.
+func (copies ManifestCopies) ChosenBy(settings config.Effective) int {
+	for i, c := range slices.Backward(copies.Files) {
+		isRefused := c.Invalid || slices.Contains(c.RefusedBy, settings.Release) || (c.HasReferences && RefusesAPIReferences(settings))
+		if !isRefused {
+			return i
+		}
+	}
+	return -1
 }
 
 // InvalidManifest is a manifest that some kubelets refuse. If its pod runs, they stop that pod.
@@ -148,6 +178,8 @@ type Specs struct {
 	InvalidManifests []InvalidManifest
 	// UnreadManifests are those of [StaticPods.Unread].
 	UnreadManifests []string
+	// ManifestCopies are those of [StaticPods.Copies].
+	ManifestCopies []ManifestCopies
 	// Listed is set if ByUID includes all pods that the API server has for the node.
 	Listed bool
 	// ListFault says why Listed is false although a list of pods was given. Disputed are the UIDs of the pods on which

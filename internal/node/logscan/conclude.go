@@ -115,6 +115,16 @@ func (r *Report) ResolveBy(isRunning func(pod string) bool) {
 	}
 }
 
+// ReopenRefusals marks the refusal of each manifest that is still invalid as not resolved. A kubelet may read its manifests so
+// rarely that the log looks as if it had stopped refusing them. The caller supplies isInvalid from evidence outside the log.
+func (r *Report) ReopenRefusals(isInvalid func(path string) bool) {
+	for _, f := range r.Findings {
+		if f.Effect == message.Skips && isInvalid(f.Values["path"]) {
+			f.Resolved = false
+		}
+	}
+}
+
 // delaysStart reports whether the finding only keeps pods from starting, and lists all of those pods. Such a finding is
 // resolved once they have started.
 func (f *Finding) delaysStart() bool {

@@ -184,7 +184,8 @@ var rejectedWithoutDetail = []Entry{{
 // ManifestRefused is what a kubelet logs before the error about a manifest. That error can quote any part of the manifest.
 const ManifestRefused = "Could not process manifest file"
 
-var refusedManifest = Topic{Title: "A static pod's manifest is refused", Effect: Skips, Next: "correct {path}",
+var refusedManifest = Topic{Title: "A static pod's manifest is refused", Effect: Skips,
+	Next:  "correct {path} (a correction shows in the log only after two minutes)",
 	Codes: codes(finding.ManifestInvalid), Entries: []Entry{{
 		ID:     "manifest-refused",
 		Texts:  []Text{ManifestRefused + " {error}"},

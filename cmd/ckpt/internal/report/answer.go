@@ -32,6 +32,7 @@ type releaseAnswer struct {
 	impact         []string // what pods may lose by the fix
 	fixSummary     string   // the main step of the fix, in a few words
 	noteOnFix      string   // what can undo an edit that the steps advise
+	manifestNotes  []string // the notes on the manifests of static pods
 	noteRows       int      // how many of the last Rows are notes
 	group          int      // equal for releases whose answers are printed as one
 	podListCommand string   // the command that repeats the check with a list of pods
@@ -66,6 +67,7 @@ func toldOf(a *assess.Answer) releaseAnswer {
 		Problems:              a.Clauses,
 		Fix:                   a.Fix,
 		Rows:                  append(rows, notes...),
+		manifestNotes:         a.ManifestNotes,
 		noteRows:              len(notes),
 		reason:                a.Reason,
 		causes:                a.CausesBeyondReasons(),

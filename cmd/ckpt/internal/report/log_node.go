@@ -67,6 +67,11 @@ func (f File) nodeOfLog() *Explained {
 	return &node
 }
 
+// RefusesManifest reports whether ckpt has found that the node's kubelet refuses the manifest at this path.
+func (e Explained) RefusesManifest(path string) bool {
+	return e.result != nil && e.result.RefusesManifest(path)
+}
+
 // isUnresolvedStop reports whether a message says that the kubelet failed to start, and no later line shows a start.
 func isUnresolvedStop(m *logscan.Finding) bool { return m.Effect == message.Stops && !m.Resolved }
 

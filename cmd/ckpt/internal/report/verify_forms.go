@@ -9,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/page"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -103,8 +104,10 @@ func (a *NodeAnswer) writeText(p *page.Page) {
 	if a.result != nil {
 		nodeRows.Add("note", a.result.Notes...)
 	}
+	var manifestNotes []string // of the groups so far
 	for i, group := range a.groupReleases() {
-		rows := group.Rows
+		rows := slices.DeleteFunc(slices.Clone(group.Rows), func(r page.Row) bool { return slices.Contains(manifestNotes, r.Text) })
+		manifestNotes = append(manifestNotes, group.manifestNotes...)
 		if i == 0 { // what holds for all releases is printed only once
 			rows = slices.Concat(a.askedFileRows(), rows, nodeRows)
 		} else {
@@ -221,7 +224,7 @@ type nodeObject struct {
 	Gaps         []gapObject  `json:"gaps"`
 	// UncheckedRejections are the reasons for which a kubelet can reject a pod, and which ckpt does not simulate.
 	UncheckedRejections []string `json:"uncheckedRejections,omitempty"`
-	// Notes apply to the node with any kubelet release.
+	// Notes are those that apply to the node with any kubelet release, and those on the manifests of static pods.
 	Notes []string `json:"notes,omitempty"`
 }
 
@@ -259,12 +262,15 @@ func (a *NodeAnswer) jsonObject(o Options) nodeObject {
 		}
 	}
 	if a.result != nil {
-		obj.UncheckedRejections, obj.Notes = a.result.UncheckedRejections(), a.result.Notes
+		obj.UncheckedRejections, obj.Notes = a.result.UncheckedRejections(), slices.Clone(a.result.Notes)
 	}
 	for _, f := range a.FileVerdicts {
 		obj.FileVerdicts = append(obj.FileVerdicts, verdictObjectOf(f, o))
 	}
 	for i, t := range a.Told {
+		for _, note := range t.manifestNotes {
+			obj.Notes = collections.AppendUnique(obj.Notes, note)
+		}
 		entry := answerJSON{Release: t.Release, Good: t.Outcome == assess.Good, Answer: "kubelet " + t.Release + t.fullSentence,
 			Causes: notNil(t.causes), Fix: notNil(t.Fix), Actions: []assess.Action{}}
 		if a.result != nil {

@@ -1,0 +1,126 @@
+package command
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// runsInsteadOf returns the words of the note that says which of two files in the directory of manifests the kubelet runs.
+func runsInsteadOf(file, other string) string {
+	return "the kubelet runs /" + manifestDir + file + " instead of /" + manifestDir + other + ","
+}
+
+// A kubelet runs the last manifest by name that it accepts.
+func TestPodWithSeveralManifests(t *testing.T) {
+	const skips = "will skip the manifest /" + manifestDir
+	for name, c := range map[string]struct {
+		refers         map[string]bool // by the name of the file
+		code           int
+		want, unwanted string
+	}{
+		"only the backup refers":     {map[string]bool{"api.bak": true, "api.yaml": false}, exitGood, runsInsteadOf("api.yaml", "api.bak"), skips},
+		"only a later backup refers": {map[string]bool{"api.yaml": false, "api.yaml.bak": true}, exitGood, runsInsteadOf("api.yaml", "api.yaml.bak"), skips},
+		"only the manifest refers":   {map[string]bool{"api.yaml": true, "api.yaml.bak": false}, exitGood, skips + "api.yaml", refusesPod},
+		"an earlier backup takes over": {map[string]bool{"api.bak": false, "api.yaml": true}, exitGood,
+			runsInsteadOf("api.bak", "api.yaml"), refusesPod},
+		"both refer":         {map[string]bool{"api.bak": true, "api.yaml": true}, exitBad, "api.yaml so that it refers to no API object", "api.bak"},
+		"only backups exist": {map[string]bool{"api.bak": true, "api.old": true}, exitBad, "api.bak so that it refers to no API object", "api.old"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			root := withReference(t, "1.33", nil, func(n *fakenode.Node) {
+				texts := map[bool]string{true: n.Others[apiManifest], false: controlPlaneOf(t, "1.33").Others[apiManifest]}
+				delete(n.Others, apiManifest)
+				for file, refers := range c.refers {
+					n.Others[manifestDir+file] = texts[refers]
+				}
+			})
+			for _, node := range []string{"--root " + root, collected(t, root)} {
+				says(t, "verify --kubelet next "+node, c.code, c.want)
+				saysNot(t, "verify --kubelet next "+node, c.unwanted)
+			}
+		})
+	}
+}
+
+// withBackup returns a node whose static pod has a second, equal manifest. The pod has an exclusive CPU, which it loses if it is replaced.
+func withBackup(t *testing.T, backup string) *fakenode.Node {
+	n := pinnedControlPlane(t)
+	recordRequests(n)
+	n.Others[manifestDir+backup] = n.Others[apiManifest]
+	return n
+}
+
+func TestEditBesideABackup(t *testing.T) {
+	for name, c := range map[string]struct {
+		backup, old, replacement string
+		newer                    string // the file that was written while the kubelet was down
+		runs, other              string
+		isReplaced               bool
+	}{
+		"another image":              {"api.bak", "image: app", "image: new", "api.yaml", "api.yaml", "api.bak", true},
+		"another container":          {"api.bak", "name: app", "name: main", "api.yaml", "api.yaml", "api.bak", true},
+		"a typo lets the backup win": {"api.bak", "metadata:", "metadata;", "api.yaml", "api.bak", "api.yaml", true},
+		"a new copy wins":            {"api.yaml.old", "", "", "api.yaml.old", "api.yaml.old", "api.yaml", true},
+		"a new copy does not win":    {"api.bak", "", "", "api.bak", "api.yaml", "api.bak", false},
+		"the backup hides an edit":   {"api.yaml.bak", "name: app", "name: main", "api.yaml", "api.yaml.bak", "api.yaml", false},
+		"the backup hides a typo":    {"api.yaml.bak", "metadata:", "metadata;", "api.yaml", "api.yaml.bak", "api.yaml", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n, root := withBackup(t, c.backup), t.TempDir()
+			editManifest(n, c.old, c.replacement)
+			n.Write(root)
+			setModTime(t, root+"/"+manifestDir+c.newer, time.Now().Add(time.Minute))
+			if c.isReplaced {
+				saysAlsoOfArchive(t, root, exitBad, "restart default/api-", "together with all backups", runsInsteadOf(c.runs, c.other))
+			} else {
+				saysAlsoOfArchive(t, root, exitGood, runsInsteadOf(c.runs, c.other))
+			}
+			if c.runs != c.newer {
+				saysNot(t, "verify --root "+root, readsOnlyPart)
+			}
+		})
+	}
+}
+
+func TestNotesOnManifestsAppearOnce(t *testing.T) {
+	n, root := withBackup(t, "api.yaml.bak"), t.TempDir()
+	n.Others[manifestDir+"db.yaml"] = "{"
+	n.Write(root)
+	notes := []string{runsInsteadOf("api.yaml.bak", "api.yaml"), "will skip the manifest /" + manifestDir + "db.yaml"}
+	for _, flags := range [][]string{nil, {"--kubelet", "current,next"}} {
+		args := append([]string{"verify", "--root", root}, flags...)
+		_, text, _ := runCkpt(args...)
+		_, asJSON, _ := runCkpt(append(args, "-o", "json")...)
+		var answer struct{ Notes []string }
+		decodeJSON(t, []byte(asJSON), &answer)
+		for _, note := range notes {
+			isInJSON := slices.ContainsFunc(answer.Notes, func(text string) bool { return strings.Contains(text, note) })
+			if strings.Count(text, note) != 1 || strings.Count(asJSON, note) != 1 || !isInJSON {
+				t.Errorf("%v: want %q once in the text, and once in the notes %q:\n%s", flags, note, answer.Notes, text)
+			}
+		}
+	}
+	n.Files[fakenode.CPUFile], root = []byte{}, t.TempDir()
+	n.Write(root)
+	says(t, "fix --yes --root "+root, exitGood, notes...)
+}
+
+// With fileCheckFrequency: 5m, the log can be silent about an invalid manifest for more than two minutes.
+func TestRefusalOfAManifestThatIsStillInvalid(t *testing.T) {
+	const refusal = logHeader + `"Could not process manifest file" err="no name" path="/` + manifestDir + `db.yaml"` + "\n"
+	later := strings.ReplaceAll(logHeader, "09:00:00", "09:04:00") + `"Other"` + "\n"
+	for invalidFile, want := range map[string]int{"db.yaml": exitBad, "other.yaml": exitGood} {
+		root := withOldFile(t, invalidFile, "{")
+		for _, node := range [][]string{{"--root", root}, {collected(t, root)}} {
+			if code, out := runWithInput(refusal+later, append([]string{"explain", "-"}, node...)...); code != want {
+				t.Errorf("with an invalid %s: exit code %d, want %d:\n%s", invalidFile, code, want, out)
+			}
+		}
+	}
+}

@@ -1,0 +1,63 @@
+package host
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
+)
+
+// copiesOf returns the files of a pod that has a valid manifest, in the order in which the kubelet reads them. An invalid file counts
+// if it is clearly meant for the pod. It has no spec.
+func (files manifestFiles) copiesOf(pod node.Pod) []staticManifest {
+	valid := files.valid[pod]
+	copies := slices.Clone(valid)
+	for _, file := range files.invalid {
+		name := file.stem()
+		if mistake, ok := errors.AsType[inventory.MistakeError](file.err); ok && mistake.Pod != "" {
+			name = mistake.Pod
+		}
+		isListed := slices.ContainsFunc(valid, func(m staticManifest) bool { return m.path == file.path }) // only other releases refuse it
+		if name == valid[0].spec.Name && isNamedLikeManifest(file.path) && !isListed {
+			copies = append(copies, staticManifest{path: file.path, written: file.content.Written})
+		}
+	}
+	slices.SortFunc(copies, func(a, b staticManifest) int { return strings.Compare(a.path, b.path) })
+	return copies
+}
+
+// describeCopies returns what the snapshot records of the files of a pod.
+func describeCopies(pod node.Pod, copies []staticManifest) inventory.ManifestCopies {
+	describe := func(m staticManifest) inventory.ManifestCopy {
+		return inventory.ManifestCopy{File: secret.Path(m.path), Invalid: m.spec == nil, RefusedBy: m.refusedBy, HasReferences: m.references != nil}
+	}
+	return inventory.ManifestCopies{Pod: pod.String(), Files: collections.MapSlice(copies, describe)}
+}
+
+// manifestToRun returns the file from which the node's kubelet runs a pod. If that kubelet refuses all copies, it returns the last
+// one with a spec, because the pod may still run. changed is the time of the last edit that may replace the pod.
+func (r staticPodReader) manifestToRun(pod node.Pod, copies []staticManifest) (manifest staticManifest, changed time.Time) {
+	if len(copies) == 1 {
+		return copies[0], copies[0].written
+	}
+	chosen := describeCopies(pod, copies).ChosenBy(r.snap.InstalledSettings())
+	for i, m := range slices.Backward(copies) {
+		if chosen < 0 && m.spec != nil {
+			chosen = i
+		}
+	}
+	// The pod may have run from a later file until an edit made that file invalid. A pod's UID depends on the path of its manifest,
+	// so that edit replaces the pod too.
+	changed = copies[chosen].written
+	for _, refused := range copies[chosen+1:] {
+		if isNamedLikeManifest(refused.path) && refused.written.After(changed) {
+			changed = refused.written
+		}
+	}
+	return copies[chosen], changed
+}
