@@ -196,6 +196,14 @@ func IsUnitFile(file string) bool {
 	return strings.Contains(file, "/systemd/") && (isDropIn || path.Ext(file) == ".service")
 }
 
+// MayBeReadByShell reports whether a file with flags may be a script, or a snap's file of arguments. It is false for units, for
+// YAML, and for the usual names of a unit's environment files.
+func MayBeReadByShell(file string) bool {
+	isYAML := path.Ext(file) == ".yaml" || path.Ext(file) == ".yml"
+	isEnvironmentFile := path.Ext(file) == ".env" || path.Dir(file) == "/etc/default" || path.Dir(file) == "/etc/sysconfig"
+	return file != "" && !IsUnitFile(file) && !isYAML && !isEnvironmentFile
+}
+
 // BrokenLink is a directory that the kubelet needs, and whose path leads through a symbolic link to a target that does not exist.
 // The zero value means that there is no such directory.
 type BrokenLink struct{ Dir, Target string }

@@ -137,3 +137,69 @@ func TestNoteOnASafeRestartAfterADrain(t *testing.T) {
 	says(t, "verify --set maxPods=5 ../../../testdata/trials/90-001-3/node.tar.gz", exitBad,
 		"to make a restart safe, also do this after the drain: if the drain leaves")
 }
+
+func TestNoteOnThresholdsThatAnotherConfigurationTurnsOff(t *testing.T) {
+	const header = "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
+	for thresholds, turnsOff := range map[string]bool{"evictionHard: {nodefs.available: 5%}": true, "maxPods: 100": false} {
+		n, root := newFakeNode(t), t.TempDir()
+		withDefaultThresholds(n)
+		n.LaunchWithFlags("", "")
+		n.Others["new.yaml"] = header + thresholds
+		n.Write(root)
+		_, out, errs := runCkpt("verify", "--root", root, "--config", "/new.yaml")
+		if !strings.HasPrefix(out, "kubelet ") || strings.Contains(out, "memory.available (100Mi) and nodefs.inodesFree (5%). To keep") != turnsOff {
+			t.Errorf("with %s, want a note on thresholds: %t\n%s%s", thresholds, turnsOff, out, errs)
+		}
+	}
+}
+
+// An empty --eviction-hard turns all thresholds off, while the kubelet has its defaults without the flag.
+func TestRemovalOfTheLastThresholdOfAFlag(t *testing.T) {
+	for flag, args := range map[string]string{
+		"memory.available<150Mi":                 "--set evictionHard.memory.available=null",
+		"nodefs.available<20%":                   "--set evictionHard.nodefs.available=null",
+		"nodefs.available<20%,pid.available<10%": "--set evictionHard.nodefs.available=null --set evictionHard.pid.available=null",
+	} {
+		asked := fakenode.Situation{Args: args, Make: func(n *fakenode.Node) {
+			withDefaultThresholds(n)
+			n.LaunchWithFlags("--eviction-hard="+flag, "")
+		}}
+		// reservedMemory fits only the default of memory.available.
+		wantAnswer(t, asked, "available from --eviction-hard (and remove that flag if it is then empty)", "reservedMemory")
+	}
+}
+
+func TestValueInAScriptNeedsQuotes(t *testing.T) {
+	const (
+		unit    = "usr/lib/systemd/system/kubelet.service"
+		flags   = "--config=/var/lib/kubelet/config.yaml '--eviction-hard=memory.available<100Mi,nodefs.available<9%' --max-pods=100"
+		hint    = "inside quotes"
+		oneKey  = "--set evictionHard.nodefs.available=5%"
+		theFlag = `--set evictionHard={"memory.available":"100Mi","nodefs.available":"5%"}`
+	)
+	type files map[string]string
+	script := files{unit: "[Service]\nExecStart=/opt/start.sh\n", "opt/start.sh": "#!/bin/sh\nexec /usr/bin/kubelet " + flags + "\n"}
+	for title, c := range map[string]struct {
+		files       files
+		args        string
+		needsQuotes bool
+	}{
+		"one key":           {script, oneKey, true},
+		"the whole flag":    {script, theFlag, true},
+		"a --set of a flag": {script, "--set eviction-hard=nodefs.available<5% --set cpuManagerPolicy=none", true},
+		"a plain value":     {script, "--set maxPods=120", false},
+		"a snap": {files{unit: "[Service]\nExecStart=/usr/bin/snap run k8s.kubelet\n", "var/snap/k8s/common/args/kubelet": flags,
+			"snap/k8s/current/meta/snap.yaml": "version: v1.37.0"}, oneKey, true},
+		"a unit": {files{unit: "[Service]\nExecStart=/usr/bin/kubelet " + flags + "\n"}, theFlag, false},
+		"an environment file": {files{unit: "[Service]\nEnvironmentFile=/etc/default/kubelet\nExecStart=/usr/bin/kubelet $ARGS\n",
+			"etc/default/kubelet": `ARGS="` + flags + `"`}, theFlag, false},
+	} {
+		t.Run(title, func(t *testing.T) {
+			want, unwanted := " set ", hint
+			if c.needsQuotes {
+				want, unwanted = hint, "cannot work out"
+			}
+			wantAnswer(t, fakenode.Situation{Args: c.args, Make: func(n *fakenode.Node) { n.Others = c.files }}, want, unwanted)
+		})
+	}
+}

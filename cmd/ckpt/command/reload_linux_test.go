@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -105,4 +106,33 @@ func TestFailingUnitAwaitsReload(t *testing.T) {
 		t.Fatal(err)
 	}
 	saysInOrder(t, verify, "sudo systemctl stop kubelet", reloadStep, "ckpt fix", "start the kubelet")
+}
+
+func TestReloadWarnsOfNVIDIAsHook(t *testing.T) {
+	for title, c := range map[string]struct {
+		resource, flag, args string
+		isRebooted, warns    bool
+	}{
+		"in the steps":   {resource: "nvidia.com/gpu", flag: "--no-such-flag", warns: true},
+		"for a --set":    {resource: "nvidia.com/mig-1g.5gb", flag: "--max-pods=100", args: "--set maxPods=120", warns: true},
+		"another device": {resource: "example.com/gpu", flag: "--no-such-flag"},
+		"no pod runs":    {resource: "nvidia.com/gpu", flag: "--no-such-flag", isRebooted: true},
+	} {
+		t.Run(title, func(t *testing.T) {
+			t.Parallel()
+			n, root := nodeWithUnit(t, ""), t.TempDir()
+			n.Others[unitDropIn] = execStart + c.flag
+			entry := kubelet.DeviceEntry{PodUID: fakenode.DPDKPod, ContainerName: "worker", ResourceName: c.resource, DeviceIDs: map[int64][]string{0: {"0"}}}
+			n.Encode(fakenode.DeviceFile, &kubelet.DeviceState{RegisteredDevices: map[string][]string{c.resource: {"0"}},
+				PodDeviceEntries: []kubelet.DeviceEntry{entry}})
+			if c.isRebooted {
+				reboot(n)
+			}
+			n.Write(root)
+			_, out, _ := runCkpt(strings.Fields("verify --root " + root + " " + c.args)...)
+			if !strings.Contains(out, reloadStep) || strings.Contains(out, "legacy hook") != c.warns {
+				t.Errorf("want a reload, and a warning: %t\n%s", c.warns, out)
+			}
+		})
+	}
 }

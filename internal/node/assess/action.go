@@ -78,6 +78,8 @@ type Action struct {
 	undo *Action
 	// isCordon is set if the action only keeps new pods off the node.
 	isCordon bool
+	// isReload is set if the action makes systemd read its units again.
+	isReload bool
 	// isUsersChange is set if the action makes a change that the user asks about.
 	isUsersChange bool
 	// revertsChange is set if the action takes back an earlier change of the configuration.

@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -51,12 +52,14 @@ func (ed editor) setAt(place config.Place, field, value string) Action {
 		a.wholeFlag = a.wholeFlagAfter(line, nil)
 		a.Text = fmt.Sprintf("in %s set %s", where, a.wholeFlag.text)
 	case isFlag && nested: // "set cpu=1 in --kube-reserved", even in a list of flags, because only one key changes
-		a.Text = fmt.Sprintf("in %s set %s in %s", where, config.FlagPair(a.Flag, key, a.Value), a.Flag)
+		pair := config.FlagPair(a.Flag, key, a.Value)
+		a.Text = fmt.Sprintf("in %s set %s in %s", where, pair, a.Flag) + hintToQuote(a.File, pair)
 	case isInFlagList: // "under kubelet-arg set max-pods=50"
 		name := strings.TrimPrefix(a.Flag, "--")
 		a.Text = fmt.Sprintf("in %s under %s set %s=%s", where, ed.Node.FlagList, name, config.FlagValue(a.Flag, a.Value))
 	case isFlag: // "set --max-pods=50"
-		a.Text = fmt.Sprintf("in %s set %s=%s", where, a.Flag, config.FlagValue(a.Flag, a.Value))
+		flagValue := config.FlagValue(a.Flag, a.Value)
+		a.Text = fmt.Sprintf("in %s set %s=%s", where, a.Flag, flagValue) + hintToQuote(a.File, flagValue)
 	case nested: // "under kubeReserved set cpu: 1"
 		a.Text, a.YAML = fmt.Sprintf("in %s under %s set %s: %s", where, group, key, value), value
 	default: // "set maxPods: 50"
@@ -92,7 +95,8 @@ func (ed editor) removeAt(place config.Place, field string) Action {
 		files := ed.Node.Source
 		files.Line = config.Line{}
 		emptyFlagOverridesFiles := group != "featureGates" && files.Sets(group)
-		if emptyFlagOverridesFiles || config.TakesOnePair(a.Flag) {
+		emptyFlagOverridesDefaults := group == "evictionHard"
+		if emptyFlagOverridesFiles || emptyFlagOverridesDefaults || config.TakesOnePair(a.Flag) {
 			a.Text += " (and remove that flag if it is then empty)"
 		}
 	case nested:
@@ -113,6 +117,15 @@ func (ed editor) withHintToRepeat(a Action) Action {
 		a.Text += "; that flag takes only one option, so repeat the flag for each option, or move all options to the configuration"
 	}
 	return a
+}
+
+// hintToQuote returns the end of an instruction that puts a flag's value into a file, if a shell may misread that value there.
+// It does not add the quotes itself, because the flag may be in a variable that has them already.
+func hintToQuote(file, value string) string {
+	if value == "" || termtext.ShellWord(value) == value || !node.MayBeReadByShell(file) {
+		return ""
+	}
+	return "; keep the value inside quotes, so that no shell interprets it"
 }
 
 // editAction returns an action that edits a field of the configuration, still without its Text. where names the file or
@@ -265,6 +278,7 @@ func (ed editor) setFlag(name, value string) Action {
 	if ed.Node.OwnSource.Line.KeptItems(flag, value) != nil {
 		a.Text += ", and keep the other values of that flag"
 	}
+	a.Text += hintToQuote(file, value)
 	return ed.withHintToRepeat(a)
 }
 

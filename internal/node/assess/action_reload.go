@@ -2,12 +2,36 @@ package assess
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 func (cmd commands) reloadAction() Action {
-	return Action{Kind: Manual, Text: cmd.whereToStep(inNodeShell) + reloadCommand, Run: reloadCommand}
+	return Action{Kind: Manual, Text: cmd.whereToStep(inNodeShell) + reloadCommand, Run: reloadCommand, isReload: true}
+}
+
+// reloadWarning returns the note for any advice to reload systemd if running pods have NVIDIA's devices, and otherwise "".
+func (cmd commands) reloadWarning() string {
+	isOfNVIDIA := func(name kubelet.ResourceName) bool { return strings.HasPrefix(string(name), "nvidia.com/") }
+	for _, p := range cmd.original().pods().Pods {
+		if !p.MayExist() || p.AwaitsStart {
+			continue
+		}
+		for _, c := range p.Containers {
+			resources := sorted.Keys(c.Assigned.Devices)
+			if c.Resources != nil { // the device file may be damaged
+				resources = append(resources, sorted.Keys(c.Resources.Limits)...)
+			}
+			if slices.ContainsFunc(resources, isOfNVIDIA) {
+				return "if NVIDIA's container toolkit uses its legacy hook instead of CDI, daemon-reload can take the GPUs from running containers; " +
+					"recreate any pod that loses its GPU"
+			}
+		}
+	}
+	return ""
 }
 
 // withReload returns the actions with a reload after the last edit of a unit. Edits that bring the kubelet up for a drain get a

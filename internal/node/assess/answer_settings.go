@@ -31,15 +31,25 @@ func (an answerer) uncheckedSettings() []config.Unchecked {
 	return unchecked
 }
 
-// noteOnDroppedThresholds names the hard eviction thresholds that a --set turns off, unless an advised step sets them again. Setting
-// one threshold can turn off the others, because it replaces the kubelet's defaults. A flag also replaces the thresholds in the files.
+// noteOnDroppedThresholds names the hard eviction thresholds that a --set or another configuration turns off, unless an advised step
+// sets them again. Setting one threshold can turn off the others, because it replaces the kubelet's defaults. A flag also replaces the
+// thresholds in the files.
 func (an answerer) noteOnDroppedThresholds(a *Answer) string {
-	mayMakeChange := !a.hasProblems() || a.advisesUsersChange()
-	if len(an.Settings) == 0 || !mayMakeChange || an.settings().Unreadable {
+	n := an.Node
+	mayMakeSettings := len(an.Settings) > 0 && (!a.hasProblems() || a.advisesUsersChange())
+	var before config.Effective
+	switch {
+	case n.Overridden != nil && n.Only == "": // with --only, the file may be only a part of a configuration
+		before = config.Resolve(*n.Overridden, an.Start.Release, nil)
+	case mayMakeSettings:
+		before = config.Resolve(n.Configured, an.Start.Release, nil)
+	default:
+		return ""
+	}
+	if before.Unreadable || an.settings().Unreadable {
 		return ""
 	}
 	var dropped []string
-	before := config.Resolve(an.Node.Configured, an.Start.Release, nil)
 	for signal, threshold := range sorted.All(config.DroppedThresholds(before, an.settings())) {
 		setsItAgain := func(step Action) bool {
 			return !step.Instead && step.Kind == SetConfig && step.Field == "evictionHard."+signal

@@ -50,7 +50,7 @@ func (an answerer) qualifyByOutage(a *Answer) {
 		an.reportFailedService(a, readLog)
 	}
 	if n.Kubelet.UnitTouched {
-		a.Notes = append(a.Notes, ReloadHint(n.Service))
+		a.Notes = addOnce(a.Notes, ReloadHint(n.Service), an.command.reloadWarning())
 	}
 }
 
@@ -82,7 +82,7 @@ func (an answerer) reportPendingReload(a *Answer, unit, readLog string) {
 	// A unit that has reached its start limit, or has no Restart=, does not start by itself.
 	an.withdrawAllClear(a, why, an.where(inNodeShell)+reloadCommand+" && sudo systemctl start "+unit)
 	a.FirstLine, a.Causes = fixedFirstLine(" is not running: "+why+"."), nil
-	a.Notes = append(a.Notes, "if the kubelet fails again, to see why: "+readLog)
+	a.Notes = addOnce(a.Notes, an.command.reloadWarning(), "if the kubelet fails again, to see why: "+readLog)
 }
 
 // qualifyBySettings amends the answer a if the question changes something that ckpt does not simulate, and that can

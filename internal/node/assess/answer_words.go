@@ -51,6 +51,9 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 		w = an.wordUncheckedDevices(a.Gap)
 	case a.Outcome == Unknown:
 		w = an.wordUnknown(a.Gap)
+		if an.Node.Source.DropsThresholdsFlag() { // the answer is about other thresholds, which return only if the flag goes too
+			w.Notes = append(w.Notes, an.notesOnPlannedChange()...)
+		}
 	default:
 		w.Notes = append(an.notesOnPlannedChange(), an.notesOnEditedConfig()...)
 	}
@@ -61,6 +64,9 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 	w.Notes = addOnce(w.Notes, w.ManifestNotes...)
 	if !a.hasProblems() { // otherwise the solution has this note
 		w.Notes = addOnce(w.Notes, an.evict.pinningNote())
+	}
+	if slices.ContainsFunc(a.Actions, func(step Action) bool { return step.isReload }) {
+		w.Notes = addOnce(w.Notes, an.command.reloadWarning())
 	}
 	w.Notes = addOnce(w.Notes, an.noteOnOverwriting(a))
 	w.Notes = addOnce(w.Notes, a.NotesOnUndoneEdits()...)
@@ -306,7 +312,7 @@ func (an answerer) notesOnPlannedChange() (notes []string) {
 		}
 	}
 	if slices.ContainsFunc(flagEdits, an.command.editsUnit) {
-		notes = append(notes, "after you edit the unit, run "+reloadCommand)
+		notes = addOnce(notes, "after you edit the unit, run "+reloadCommand, an.command.reloadWarning())
 	}
 	if !an.Planned {
 		return notes

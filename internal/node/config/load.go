@@ -122,6 +122,7 @@ func (l *loader) load(s Source) error {
 	if l.version == s.Installed {
 		binaryVersion = s.Installed
 	}
+	s.Line = s.lineWithoutRemovedThresholds()
 	upstreamLine := s.Line.withoutFlags(func(f Flag) bool { return slices.Contains(s.Vendor.Flags, f.Name) })
 	flags, err := upstreamLine.parseFlags(l.release, binaryVersion)
 	if err != nil {
@@ -211,6 +212,29 @@ func (l *loader) applyOverrides(changes []change, s *Source) error {
 	return nil
 }
 
+const thresholdsFlag = "--eviction-hard"
+
+// lineWithoutRemovedThresholds returns the command line without the hard eviction thresholds that the source's changes remove. The
+// flag goes with its last threshold, so that those of the files or the defaults apply again.
+func (s *Source) lineWithoutRemovedThresholds() Line {
+	line := s.Line
+	for _, c := range s.changes {
+		if c.path[0] != "evictionHard" || len(c.path) == 1 {
+			continue
+		}
+		if c.value != nil { // this threshold keeps the flag in use
+			return s.Line
+		}
+		line = line.withItems(thresholdsFlag, line.KeptItems(thresholdsFlag, c.path[1]))
+	}
+	return line
+}
+
+// DropsThresholdsFlag reports whether the source's changes remove the last threshold of --eviction-hard.
+func (s *Source) DropsThresholdsFlag() bool {
+	return s.Line.Flag(thresholdsFlag) != "" && s.lineWithoutRemovedThresholds().Flag(thresholdsFlag) == ""
+}
+
 // withDefaultThresholds turns the removal of evictionHard, or of a key of it, into a change to the default. A kubelet fills in
 // the default thresholds only when it loads its main file, so setDefaults does not bring them back.
 func (l *loader) withDefaultThresholds(c change, s *Source) change {
@@ -224,7 +248,7 @@ func (l *loader) withDefaultThresholds(c change, s *Source) change {
 		return c
 	}
 	key := c.path[1]
-	flagStays := s.Line.KeptItems("--eviction-hard", key) != nil // a flag with other keys hides all defaults
+	flagStays := s.Line.Flag(thresholdsFlag) != "" // a flag with other keys hides all defaults
 	if threshold, hasDefault := defaults[key]; hasDefault && !flagStays {
 		c.value = threshold
 	}
