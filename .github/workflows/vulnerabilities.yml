@@ -12,7 +12,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
-        with: {go-version: oldstable} # as in release.yml
+        with: {go-version: stable} # as in release.yml
       - run: go run -C tools/release . -platforms linux/amd64
       - run: tar -xzf dist/ckpt_linux_amd64.tar.gz -C "$RUNNER_TEMP"
       # Like the scanners of users, this goes by versions: the binary has no symbols.

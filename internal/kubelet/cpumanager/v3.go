@@ -2,10 +2,9 @@ package cpumanager
 
 import (
 	"encoding/json"
+	"encoding/json/jsontext"
 	"fmt"
 
-	"github.com/go-json-experiment/json/jsontext"
-	jsonv1 "github.com/go-json-experiment/json/v1"
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checksum"
@@ -68,7 +67,7 @@ func (p *podSet) UnmarshalJSONFrom(d *jsontext.Decoder) error {
 	if err != nil {
 		return err
 	}
-	return p.decode(b, jsonv1.Unmarshal)
+	return p.decode(b, json.Unmarshal)
 }
 
 // decode sets p from its JSON b, an object with the cpuset as a string. unmarshal is the JSON decoder to use.

@@ -2,9 +2,8 @@ package format
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
-
-	"github.com/go-json-experiment/json/v1"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
@@ -13,8 +12,7 @@ import (
 // but has different error messages.
 const newJSONRelease release.Minor = 38
 
-// newTypeError marks an error of the new decoder. In a program built with Go 1.27, the
-// errors of both decoders have one type.
+// newTypeError marks an error of the new decoder, because the errors of both decoders have one type.
 type newTypeError struct{ *json.UnmarshalTypeError }
 
 // unmarshalNew decodes JSON as the encoding/json of Go 1.27 does. It wraps a type error in newTypeError, so that the

@@ -2,9 +2,8 @@ package format
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"fmt"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // These limits bound the memory for decoding a file, which does not follow from its length alone. The two bytes {} in a list

@@ -76,8 +76,8 @@ func newTypeErrorText(err newTypeError, names checksum.Names) string {
 	renamed.Struct = kubeletTypeName(err.Struct, names)
 	// The message ends with the name of the expected type, and then with its cause, if it has one.
 	cause := ""
-	if inner := errors.Unwrap(err); inner != nil { // in a module for Go 1.26, vet refuses the field Err
-		cause = ": " + inner.Error()
+	if err.Err != nil {
+		cause = ": " + err.Err.Error()
 	}
 	return strings.TrimSuffix(renamed.Error(), err.Type.String()+cause) + names.TypeString(err.Type) + cause
 }

@@ -1,4 +1,4 @@
-// Package oldjson decodes JSON as Go 1.26 does, whichever Go builds the program.
+// Package oldjson decodes JSON as Go 1.26 does.
 //
 // Go 1.27 accepts the same documents, but words its errors differently, reports other offsets, and fills in other parts of a value
 // before it fails. Kubelets up to 1.37 are built with the old decoder. Use this package wherever the text, the offset or the partial
@@ -8,10 +8,10 @@ package oldjson
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"reflect"
 	"strings"
 
-	"github.com/go-json-experiment/json/jsontext"
 	kjson "sigs.k8s.io/json"
 
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
@@ -20,27 +20,19 @@ import (
 // Unmarshal is [json.Unmarshal] for a value without interfaces. Use [SyntaxOffset] to
 // recognise its syntax errors.
 func Unmarshal(blob []byte, into any) error {
-	if standardIsOld {
-		return json.Unmarshal(blob, into)
-	}
-	return unmarshalByFork(blob, into)
-}
-
-// SyntaxOffset reports whether err is a syntax error, and how many bytes had been read.
-func SyntaxOffset(err error) (offset int64, ok bool) {
-	ok, offset = kjson.SyntaxErrorOffset(err)
-	return offset, ok
-}
-
-// unmarshalByFork uses Kubernetes' fork of the old decoder. That fork matches names
-// exactly, so names in another case are respelled first.
-func unmarshalByFork(blob []byte, into any) error {
+	// Kubernetes' fork of the old decoder matches names exactly, so names in another case are respelled first.
 	r := respeller{
 		in:  jsontext.NewDecoder(bytes.NewBuffer(blob), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)),
 		out: bytes.Clone(blob),
 	}
 	_ = r.value(reflect.TypeOf(into)) // the fork reports the same syntax error in its own words
 	return kjson.UnmarshalCaseSensitivePreserveInts(r.out, into)
+}
+
+// SyntaxOffset reports whether err is a syntax error, and how many bytes had been read.
+func SyntaxOffset(err error) (offset int64, ok bool) {
+	ok, offset = kjson.SyntaxErrorOffset(err)
+	return offset, ok
 }
 
 type respeller struct {

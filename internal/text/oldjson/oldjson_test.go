@@ -2,7 +2,6 @@ package oldjson
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"reflect"
 	"testing"
@@ -46,27 +45,19 @@ func TestErrorTexts(t *testing.T) {
 	}
 }
 
-func describe(err error) string {
-	offset, _ := SyntaxOffset(err)
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		offset = wrong.Offset
-	}
-	return fmt.Sprint(err, " at ", offset)
-}
-
-// The standard library is the oracle: in Go 1.26 for everything, later for what it accepts.
+// The standard library words its errors differently, but accepts the same documents and gives the same values.
 func FuzzFork(f *testing.F) {
 	for text := range errorTexts {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, blob []byte) {
 		var got, want document
-		err, wantErr := unmarshalByFork(blob, &got), json.Unmarshal(blob, &want)
-		if !standardIsOld && err != nil && wantErr != nil {
+		err, wantErr := Unmarshal(blob, &got), json.Unmarshal(blob, &want)
+		if err != nil && wantErr != nil {
 			return
 		}
-		if describe(err) != describe(wantErr) || !reflect.DeepEqual(got, want) {
-			t.Errorf("%q:\n got %+v, %s\nwant %+v, %s", blob, got, describe(err), want, describe(wantErr))
+		if err != nil || wantErr != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%q:\n got %+v, %v\nwant %+v, %v", blob, got, err, want, wantErr)
 		}
 	})
 }

@@ -1,5 +1,0 @@
-//go:build !goexperiment.jsonv2 && !go1.28
-
-package oldjson
-
-const standardIsOld = true
