@@ -18,12 +18,16 @@ func (files manifestFiles) copiesOf(pod node.Pod) []staticManifest {
 	valid := files.valid[pod]
 	copies := slices.Clone(valid)
 	for _, file := range files.invalid {
-		name := file.stem()
+		extendsName := func(m staticManifest) bool {
+			return isNamedLikeManifest(m.path) && strings.HasPrefix(file.path, m.path)
+		}
+		isBackup := slices.ContainsFunc(valid, extendsName) // such as api.yaml.bak
+		isMeant := isBackup || (isNamedLikeManifest(file.path) && file.stem() == valid[0].spec.Name)
 		if mistake, ok := errors.AsType[inventory.MistakeError](file.err); ok && mistake.Pod != "" {
-			name = mistake.Pod
+			isMeant = mistake.Pod == valid[0].spec.Name
 		}
 		isListed := slices.ContainsFunc(valid, func(m staticManifest) bool { return m.path == file.path }) // only other releases refuse it
-		if name == valid[0].spec.Name && isNamedLikeManifest(file.path) && !isListed {
+		if isMeant && !isListed {
 			copies = append(copies, staticManifest{path: file.path, written: file.content.Written})
 		}
 	}
@@ -55,7 +59,7 @@ func (r staticPodReader) manifestToRun(pod node.Pod, copies []staticManifest) (m
 	// so that edit replaces the pod too.
 	changed = copies[chosen].written
 	for _, refused := range copies[chosen+1:] {
-		if isNamedLikeManifest(refused.path) && refused.written.After(changed) {
+		if refused.written.After(changed) {
 			changed = refused.written
 		}
 	}

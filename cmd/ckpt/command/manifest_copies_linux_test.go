@@ -88,6 +88,24 @@ func TestEditBesideABackup(t *testing.T) {
 	}
 }
 
+// The pod runs from the backup. If an edit makes that file invalid, the kubelet replaces the pod with the one from api.yaml.
+func TestEditMakesTheRunningBackupInvalid(t *testing.T) {
+	for name, edit := range map[string][2]string{
+		"bad syntax":  {"metadata:", "metadata;"},
+		"a reference": {"spec: {", "spec: {serviceAccountName: api, "},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n, root := withBackup(t, "api.yaml.bak"), t.TempDir()
+			n.Others[apiManifest+".bak"] = strings.Replace(n.Others[apiManifest], edit[0], edit[1], 1)
+			n.Write(root)
+			saysAlsoOfArchive(t, root, exitGood, runsInsteadOf("api.yaml", "api.yaml.bak")) // the backup was always invalid
+			setModTime(t, root+"/"+apiManifest+".bak", time.Now().Add(time.Minute))
+			saysAlsoOfArchive(t, root, exitBad, "restart default/api-", runsInsteadOf("api.yaml", "api.yaml.bak"))
+		})
+	}
+}
+
 func TestNotesOnManifestsAppearOnce(t *testing.T) {
 	n, root := withBackup(t, "api.yaml.bak"), t.TempDir()
 	n.Others[manifestDir+"db.yaml"] = "{"
@@ -113,13 +131,20 @@ func TestNotesOnManifestsAppearOnce(t *testing.T) {
 
 // With fileCheckFrequency: 5m, the log can be silent about an invalid manifest for more than two minutes.
 func TestRefusalOfAManifestThatIsStillInvalid(t *testing.T) {
-	const refusal = logHeader + `"Could not process manifest file" err="no name" path="/` + manifestDir + `db.yaml"` + "\n"
 	later := strings.ReplaceAll(logHeader, "09:00:00", "09:04:00") + `"Other"` + "\n"
-	for invalidFile, want := range map[string]int{"db.yaml": exitBad, "other.yaml": exitGood} {
-		root := withOldFile(t, invalidFile, "{")
+	for _, c := range []struct {
+		refused, invalid string
+		want             int
+	}{
+		{"db.yaml", "db.yaml", exitBad},
+		{"db.yaml", "other.yaml", exitGood},
+		{"api.yaml.bak", "api.yaml.bak", exitBad},
+	} {
+		refusal := logHeader + `"Could not process manifest file" err="no name" path="/` + manifestDir + c.refused + `"` + "\n"
+		root := withOldFile(t, c.invalid, "{")
 		for _, node := range [][]string{{"--root", root}, {collected(t, root)}} {
-			if code, out := runWithInput(refusal+later, append([]string{"explain", "-"}, node...)...); code != want {
-				t.Errorf("with an invalid %s: exit code %d, want %d:\n%s", invalidFile, code, want, out)
+			if code, out := runWithInput(refusal+later, append([]string{"explain", "-"}, node...)...); code != c.want {
+				t.Errorf("with an invalid %s: exit code %d, want %d:\n%s", c.invalid, code, c.want, out)
 			}
 		}
 	}

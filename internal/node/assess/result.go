@@ -192,8 +192,13 @@ func (r *Result) UncheckedRejections() []string {
 
 // RefusesManifest reports whether the kubelet of the main answer refuses the manifest at this path.
 func (r *Result) RefusesManifest(path string) bool {
-	hasPath := func(m inventory.InvalidManifest) bool { return m.File == secret.Path(path) }
-	return slices.ContainsFunc(r.mainChecker().refusedManifests(), hasPath)
+	ch, file := r.mainChecker(), secret.Path(path)
+	for _, copies := range ch.Node.Specs.ManifestCopies { // an invalid backup is recorded only here
+		if slices.ContainsFunc(copies.Files, func(c inventory.ManifestCopy) bool { return c.File == file && c.IsRefusedBy(ch.settings()) }) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(ch.refusedManifests(), func(m inventory.InvalidManifest) bool { return m.File == file })
 }
 
 // BySimulationAlone returns a copy of the result whose answers rest only on the simulation, and do not take the running

@@ -123,12 +123,16 @@ type ManifestCopy struct {
 	HasReferences bool
 }
 
+// IsRefusedBy reports whether the kubelet with these settings refuses the file.
+func (c ManifestCopy) IsRefusedBy(settings config.Effective) bool {
+	return c.Invalid || slices.Contains(c.RefusedBy, settings.Release) || (c.HasReferences && RefusesAPIReferences(settings))
+}
+
 // ChosenBy returns the index of the file that the kubelet with these settings runs, which is the last one that it accepts. It
 // returns -1 if the kubelet accepts none.
 func (copies ManifestCopies) ChosenBy(settings config.Effective) int {
 	for i, c := range slices.Backward(copies.Files) {
-		isRefused := c.Invalid || slices.Contains(c.RefusedBy, settings.Release) || (c.HasReferences && RefusesAPIReferences(settings))
-		if !isRefused {
+		if !c.IsRefusedBy(settings) {
 			return i
 		}
 	}
