@@ -2,6 +2,7 @@ package host
 
 import (
 	"errors"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -56,10 +57,11 @@ func (r staticPodReader) manifestToRun(pod node.Pod, copies []staticManifest) (m
 		}
 	}
 	// The pod may have run from a later file until an edit made that file invalid. A pod's UID depends on the path of its manifest,
-	// so that edit replaces the pod too.
+	// so that edit replaces the pod too. A file such as api.yaml.broken is more likely new, unless the directory has had no new file.
 	changed = copies[chosen].written
+	hasNoNewFile := !r.files.modTime(path.Dir(copies[chosen].path)).After(lastStart(r.files))
 	for _, refused := range copies[chosen+1:] {
-		if refused.written.After(changed) {
+		if (isNamedLikeManifest(refused.path) || hasNoNewFile) && refused.written.After(changed) {
 			changed = refused.written
 		}
 	}

@@ -90,6 +90,7 @@ func TestEditBesideABackup(t *testing.T) {
 
 // The pod runs from the backup. If an edit makes that file invalid, the kubelet replaces the pod with the one from api.yaml.
 func TestEditMakesTheRunningBackupInvalid(t *testing.T) {
+	const lastStart = "var/lib/kubelet/device-plugins/kubelet.sock" // a kubelet creates it when it starts
 	for name, edit := range map[string][2]string{
 		"bad syntax":  {"metadata:", "metadata;"},
 		"a reference": {"spec: {", "spec: {serviceAccountName: api, "},
@@ -98,10 +99,15 @@ func TestEditMakesTheRunningBackupInvalid(t *testing.T) {
 			t.Parallel()
 			n, root := withBackup(t, "api.yaml.bak"), t.TempDir()
 			n.Others[apiManifest+".bak"] = strings.Replace(n.Others[apiManifest], edit[0], edit[1], 1)
+			n.Others[lastStart] = ""
 			n.Write(root)
+			setModTime(t, root+"/"+manifestDir, fakenode.LongAgo)
+			setModTime(t, root+"/"+lastStart, fakenode.LongAgo.Add(time.Hour))
 			saysAlsoOfArchive(t, root, exitGood, runsInsteadOf("api.yaml", "api.yaml.bak")) // the backup was always invalid
 			setModTime(t, root+"/"+apiManifest+".bak", time.Now().Add(time.Minute))
 			saysAlsoOfArchive(t, root, exitBad, "restart default/api-", runsInsteadOf("api.yaml", "api.yaml.bak"))
+			setModTime(t, root+"/"+manifestDir, time.Now().Add(time.Minute))
+			saysAlsoOfArchive(t, root, exitGood, runsInsteadOf("api.yaml", "api.yaml.bak")) // a bad edit was saved as a new file
 		})
 	}
 }

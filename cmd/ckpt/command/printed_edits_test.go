@@ -169,6 +169,17 @@ func TestRemovalOfTheLastThresholdOfAFlag(t *testing.T) {
 	}
 }
 
+func TestRemovalOfAThresholdFromAnEmptyFlag(t *testing.T) {
+	asked := fakenode.Situation{Args: "--set evictionHard.pid.available=null", Make: func(n *fakenode.Node) {
+		withDefaultThresholds(n)
+		n.LaunchWithFlags("--eviction-hard=", "")
+		delete(n.Config, "memoryManagerPolicy")
+		delete(n.Config, "reservedMemory")
+		delete(n.Files, fakenode.MemoryFile)
+	}}
+	wantAnswer(t, asked, "will start", "remove that flag")
+}
+
 func TestValueInAScriptNeedsQuotes(t *testing.T) {
 	const (
 		unit    = "usr/lib/systemd/system/kubelet.service"

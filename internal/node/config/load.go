@@ -218,6 +218,9 @@ const thresholdsFlag = "--eviction-hard"
 // flag goes with its last threshold, so that those of the files or the defaults apply again.
 func (s *Source) lineWithoutRemovedThresholds() Line {
 	line := s.Line
+	if line.KeptItems(thresholdsFlag, "") == nil { // an empty flag turns all thresholds off on purpose, so it stays
+		return line
+	}
 	for _, c := range s.changes {
 		if c.path[0] != "evictionHard" || len(c.path) == 1 {
 			continue
