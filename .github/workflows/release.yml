@@ -18,6 +18,6 @@ jobs:
       - uses: actions/checkout@v7
         with: {fetch-depth: 0} # all tags, to tell which release is the latest
       - uses: actions/setup-go@v7
-        with: {go-version: stable} # a pinned version would fail the scan
+        with: {go-version: stable} # a pinned version would soon fail the scan for vulnerabilities
       - run: go run -C tools/release . -publish
         env: {GITHUB_TOKEN: "${{ github.token }}"}

@@ -19,21 +19,26 @@ func (files manifestFiles) copiesOf(pod node.Pod) []staticManifest {
 	valid := files.valid[pod]
 	copies := slices.Clone(valid)
 	for _, file := range files.invalid {
-		extendsName := func(m staticManifest) bool {
-			return isNamedLikeManifest(m.path) && strings.HasPrefix(file.path, m.path)
-		}
-		isBackup := slices.ContainsFunc(valid, extendsName) // such as api.yaml.bak
-		isMeant := isBackup || (isNamedLikeManifest(file.path) && file.stem() == valid[0].spec.Name)
-		if mistake, ok := errors.AsType[inventory.MistakeError](file.err); ok && mistake.Pod != "" {
-			isMeant = mistake.Pod == valid[0].spec.Name
-		}
 		isListed := slices.ContainsFunc(valid, func(m staticManifest) bool { return m.path == file.path }) // only other releases refuse it
-		if isMeant && !isListed {
+		if file.isCopyOf(valid) && !isListed {
 			copies = append(copies, staticManifest{path: file.path, written: file.content.Written})
 		}
 	}
 	slices.SortFunc(copies, func(a, b staticManifest) int { return strings.Compare(a.path, b.path) })
 	return copies
+}
+
+// isCopyOf reports whether the file is clearly meant for the pod that has these valid manifests. The pod's name in the file
+// decides. If that name cannot be read, the file's own name decides.
+func (f invalidFile) isCopyOf(valid []staticManifest) bool {
+	podName := valid[0].spec.Name
+	if mistake, ok := errors.AsType[inventory.MistakeError](f.err); ok && mistake.Pod != "" {
+		return mistake.Pod == podName
+	}
+	isBackup := slices.ContainsFunc(valid, func(m staticManifest) bool { // as api.yaml.bak is of api.yaml
+		return isNamedLikeManifest(m.path) && strings.HasPrefix(f.path, m.path)
+	})
+	return isBackup || (isNamedLikeManifest(f.path) && f.stem() == podName)
 }
 
 // describeCopies returns what the snapshot records of the files of a pod.
@@ -57,7 +62,10 @@ func (r staticPodReader) manifestToRun(pod node.Pod, copies []staticManifest) (m
 		}
 	}
 	// The pod may have run from a later file until an edit made that file invalid. A pod's UID depends on the path of its manifest,
-	// so that edit replaces the pod too. A file such as api.yaml.broken is more likely new, unless the directory has had no new file.
+	// so that edit replaces the pod too.
+	//
+	// A file such as api.yaml.broken is usually new, and then the pod never ran from it. So such a file counts only if the
+	// directory shows that no file was added since the kubelet's last start.
 	changed = copies[chosen].written
 	hasNoNewFile := !r.files.modTime(path.Dir(copies[chosen].path)).After(lastStart(r.files))
 	for _, refused := range copies[chosen+1:] {

@@ -12,11 +12,10 @@ import (
 // but has different error messages.
 const newJSONRelease release.Minor = 38
 
-// newTypeError marks an error of the new decoder, because the errors of both decoders have one type.
+// newTypeError marks an error of the new decoder. The old decoder returns the same Go type, so the type alone does not tell them apart.
 type newTypeError struct{ *json.UnmarshalTypeError }
 
-// unmarshalNew decodes JSON as the encoding/json of Go 1.27 does. It wraps a type error in newTypeError, so that the
-// error can be told from one of the older decoder.
+// unmarshalNew decodes JSON as the encoding/json of Go 1.27 does. It wraps a type error in newTypeError.
 func unmarshalNew(blob []byte, into any) error {
 	err := json.Unmarshal(blob, into)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {

@@ -95,7 +95,7 @@ func (ed editor) removeAt(place config.Place, field string) Action {
 		files := ed.Node.Source
 		files.Line = config.Line{}
 		emptyFlagOverridesFiles := group != "featureGates" && files.Sets(group)
-		emptyFlagOverridesDefaults := group == "evictionHard" && ed.Node.Source.Line.KeptItems(a.Flag, "") != nil // unless it was empty before
+		emptyFlagOverridesDefaults := group == "evictionHard" && ed.Node.Source.Line.HasItems(a.Flag)
 		if emptyFlagOverridesFiles || emptyFlagOverridesDefaults || config.TakesOnePair(a.Flag) {
 			a.Text += " (and remove that flag if it is then empty)"
 		}

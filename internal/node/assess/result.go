@@ -193,7 +193,7 @@ func (r *Result) UncheckedRejections() []string {
 // RefusesManifest reports whether the kubelet of the main answer refuses the manifest at this path.
 func (r *Result) RefusesManifest(path string) bool {
 	ch, file := r.mainChecker(), secret.Path(path)
-	for _, copies := range ch.Node.Specs.ManifestCopies { // an invalid backup is recorded only here
+	for _, copies := range ch.Node.Specs.ManifestCopies { // refusedManifests leaves out backups such as api.yaml.bak
 		if slices.ContainsFunc(copies.Files, func(c inventory.ManifestCopy) bool { return c.File == file && c.IsRefusedBy(ch.settings()) }) {
 			return true
 		}

@@ -35,6 +35,9 @@ func (l Line) WithValue(flag, value string) Line {
 	return l.withItems(flag, items)
 }
 
+// HasItems reports whether the line gives a flag for a map or list at least one item.
+func (l Line) HasItems(flag string) bool { return l.KeptItems(flag, "") != nil }
+
 // KeptItems returns the items of a map or list that a new value leaves in place. For --kube-reserved=cpu=1,memory=1Gi, the value
 // "cpu=2" leaves memory=1Gi, and so does the bare key "cpu". Other kinds of flags have no items.
 func (l Line) KeptItems(flag, value string) (kept []string) {

@@ -218,7 +218,7 @@ const thresholdsFlag = "--eviction-hard"
 // flag goes with its last threshold, so that those of the files or the defaults apply again.
 func (s *Source) lineWithoutRemovedThresholds() Line {
 	line := s.Line
-	if line.KeptItems(thresholdsFlag, "") == nil { // an empty flag turns all thresholds off on purpose, so it stays
+	if !line.HasItems(thresholdsFlag) { // an empty flag turns all thresholds off on purpose, so it stays
 		return line
 	}
 	for _, c := range s.changes {
