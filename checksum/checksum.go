@@ -3,6 +3,7 @@ package checksum
 import (
 	"hash/crc32"
 	"strconv"
+	"strings"
 	"sync"
 
 	"k8s.io/utils/dump"
@@ -18,19 +19,29 @@ type Checksum uint64
 // New returns the checksum of v as the kubelet computes it, using the same library. As in the kubelet, a map that contains itself
 // crashes the process, and a pointer to itself causes an endless loop. [Sum] returns an error for such values instead.
 func New(v any) Checksum {
+	sum, _ := sumAndText(v)
+	return sum
+}
+
+// sumAndText returns New(v), and the text that it covers. The text is empty for bytes, which are summed without one.
+func sumAndText(v any) (Checksum, string) {
 	if b, ok := v.([]byte); ok && b != nil {
-		return ofBytes(b)
+		return ofBytes(b), ""
 	}
-	return Checksum(continueFNV(fnvBasis, dump.ForHash(v)))
+	text := dump.ForHash(v)
+	return Checksum(continueFNV(fnvBasis, text)), text
 }
 
 // Verify compares cs with the sum of v and returns a [*CorruptCheckpointError] if they
 // differ. If v contains its own checksum, set that field to 0 first, or use [Names.Verify].
+//
+// Verify accepts both names of json.RawMessage, as the package comment describes.
 func (cs Checksum) Verify(v any) error {
-	if actual := New(v); actual != cs {
-		return &CorruptCheckpointError{ActualCS: uint64(actual), ExpectedCS: uint64(cs)}
+	actual, text := sumAndText(v)
+	if actual == cs || (strings.Contains(text, newRawJSON) && asInGo126.matches(v, nil, cs)) {
+		return nil
 	}
-	return nil
+	return &CorruptCheckpointError{ActualCS: uint64(actual), ExpectedCS: uint64(cs)}
 }
 
 // OfString returns New(s). Formats that keep their document as a JSON string in a member

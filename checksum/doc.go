@@ -9,10 +9,12 @@
 //
 //	value ──dump.ForHash──▶ (*state.T){Name:(string)x M:(map[string]int)map[a:1 b:2]} ──FNV-1a, 32 bit──▶ Checksum
 //
-// This has three consequences:
+// This has four consequences:
 //
 //   - The names of Go types, and the names and the order of their fields, affect the checksum. [Names] can make up only for a
 //     renamed type, so never rename or reorder the fields that a stored sum covers.
+//   - The checksum changes if another module changes the unexported fields of a type that you store. apimachinery v0.38 did that to
+//     resource.Quantity.
 //   - Strings are not quoted, so different values can have the same text.
 //   - A 32-bit sum detects accidental damage, but not deliberate changes.
 //
@@ -22,6 +24,15 @@
 // depends on memory addresses. Examples are a value with a non-nil channel, or with pointers as map keys.
 //
 // All functions are safe for concurrent use.
+//
+// # Raw JSON and Go 1.26
+//
+// A json.RawMessage is printed under that name up to Go 1.26, and as jsontext.Value since Go 1.27. [Checksum.Verify] and
+// [Names.Verify] accept both names, so call them instead of comparing checksums yourself.
+//
+// A new checksum has the new name, which a program that was built with Go 1.26 rejects. To allow a rollback to such a program, pass
+// Name[json.RawMessage]("json.RawMessage") to [Sum], [Names.Seal] or migrate's Sealed. That name also applies in type arguments
+// and unnamed structs.
 //
 // # Values that change when they are stored
 //
@@ -35,6 +46,7 @@
 //   - Raw JSON loses its spaces, and characters such as & are escaped. Store a string.
 //   - An empty map or slice with the tag omitempty comes back as nil, unless the reader has made it before decoding. Remove
 //     the tag.
+//   - With encoding/json/v2, a nil map or slice comes back empty. Make it before you compute the checksum.
 //   - A value in an interface can come back with another type. For example, an int becomes a float64.
 //   - A field that JSON leaves out does not come back. A cpuset.CPUSet has only such a field, so store its String.
 //   - Some repeated addresses are printed as "<shown>", so a value must not have shared pointers.

@@ -18,7 +18,7 @@ func Dump(v any, names Names) (string, error) {
 
 // AppendDump appends the result of [Dump] to dst. On error it returns dst unchanged.
 func AppendDump(dst []byte, v any, names Names) ([]byte, error) {
-	d := dumper{names: names, out: dst}
+	d := dumper{names: names, spelling: names.spelling(), out: dst}
 	if err := d.dump(v); err != nil {
 		return dst, err
 	}
@@ -27,7 +27,12 @@ func AppendDump(dst []byte, v any, names Names) ([]byte, error) {
 
 // Sum returns the sum of Dump(v, names) without keeping that text in memory.
 func Sum(v any, names Names) (Checksum, error) {
-	d := dumper{names: names, out: make([]byte, 0, 2*chunk), summing: true, sum: fnvBasis}
+	d := dumper{names: names, spelling: names.spelling()}
+	return d.checksum(v)
+}
+
+func (d *dumper) checksum(v any) (Checksum, error) {
+	d.out, d.summing, d.sum = make([]byte, 0, 2*chunk), true, fnvBasis
 	if err := d.dump(v); err != nil {
 		return 0, err
 	}
@@ -47,7 +52,7 @@ type Part struct {
 // DumpParts is like [Dump], but also returns the position of each part of v in the text.
 func DumpParts(v any, names Names) (string, *Part, error) {
 	root := &Part{Value: reflect.ValueOf(v)}
-	d := dumper{names: names, part: root}
+	d := dumper{names: names, spelling: names.spelling(), part: root}
 	err := d.dump(v)
 	root.To = len(d.out)
 	return string(d.out), root, err
@@ -59,8 +64,9 @@ const chunk = 1024
 // A dumper prints one value exactly as go-spew's formatter does. It copies even the quirks, such as which types are left out,
 // because the checksums in existing files depend on them.
 type dumper struct {
-	names Names
-	types map[reflect.Type]string
+	names    Names
+	spelling spelling
+	types    map[reflect.Type]string // the text of each type that was printed
 
 	out     []byte
 	summing bool   // text moves from out to sum
@@ -96,7 +102,7 @@ func (d *dumper) writeString(s string) { d.out = append(d.out, s...) }
 func (d *dumper) typeName(t reflect.Type) string {
 	name, ok := d.types[t]
 	if !ok {
-		name = d.names.TypeString(t)
+		name = d.spelling.apply(d.names.TypeString(t))
 		if d.types == nil {
 			d.types = map[reflect.Type]string{}
 		}

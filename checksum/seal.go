@@ -17,14 +17,19 @@ func (names Names) Seal(doc any, sum *Checksum) (err error) {
 
 // Verify returns a [*CorruptCheckpointError] if *sum differs from what [Names.Seal] would store. It changes *sum temporarily, so no
 // other goroutine may use the document during the call.
+//
+// Verify accepts both names of json.RawMessage, as the package comment describes.
 func (names Names) Verify(doc any, sum *Checksum) error {
 	stored := *sum
 	defer func() { *sum = stored }()
-	if err := names.Seal(doc, sum); err != nil {
+	*sum = 0
+	d := dumper{names: names, spelling: names.spelling()}
+	actual, err := d.checksum(doc)
+	if err != nil {
 		return err
 	}
-	if *sum == stored {
+	if actual == stored || d.matchesOtherSpelling(doc, stored) {
 		return nil
 	}
-	return &CorruptCheckpointError{ActualCS: uint64(*sum), ExpectedCS: uint64(stored)}
+	return &CorruptCheckpointError{ActualCS: uint64(actual), ExpectedCS: uint64(stored)}
 }
