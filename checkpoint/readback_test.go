@@ -62,6 +62,7 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 		omitted   = " (an empty map or slice comes back as nil; remove omitempty)"
 		otherType = " (a value in an interface can come back with another type; use a concrete type)"
 		notStored = " (JSON does not store such a field; leave it out of the checksum)"
+		madeEmpty = " (with encoding/json/v2, a nil map or slice comes back empty; make it before you compute the checksum)"
 	)
 	type timed struct {
 		At, Never time.Time
@@ -70,6 +71,11 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 	type named struct {
 		At   time.Time
 		Name string
+	}
+	type devices struct {
+		ByClaim map[string][]string
+		Name    string
+		Rows    []omitting `json:",omitempty"`
 	}
 	type seven struct{ A, B, C, D, E, F, G omitting }
 	type sharing struct {
@@ -98,6 +104,12 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 		"wrapped pointer":    {wrapperOf(now), "value.inner.Value" + clock},
 		"embedded pointer":   {mergedOf(struct{ *Dated }{&Dated{At: now}}), "value.Value.Dated.At" + clock},
 		"sum set earlier":    {&sealedEarlier{"\xff", checksum.New("\xff")}, "value.Name" + notUTF8},
+		"nil map with v2":    {withV2Of(devices{Rows: []omitting{{[]string{"a"}}}}), "value.reset.Value.ByClaim" + madeEmpty},
+		"nil entry with v2":  {withV2Of(map[string][]string{"a": nil}), "value.reset.Value[*]" + madeEmpty},
+		"better than empty":  {mergedOf(devices{ByClaim: map[string][]string{}, Name: "\xff", Rows: []omitting{}}), "value.Value.Name" + notUTF8},
+		"empty or omitted": {
+			withV2Of(devices{}), "value.reset.Value.ByClaim" + madeEmpty + " or value.reset.Value.Rows" + omitted,
+		},
 		"sum of the JSON": {
 			&driverFile[any]{V1: &claimsOf[any]{map[string][]any{"a": {int64(1<<53 + 1)}}}}, "value.V1.Claims[*][*]" + otherType,
 		},

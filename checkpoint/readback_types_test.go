@@ -2,6 +2,7 @@ package checkpoint_test
 
 import (
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"sync"
 	"time"
 
@@ -29,6 +30,16 @@ func (c *reset[T]) UnmarshalCheckpoint(data []byte) error {
 }
 
 func (c *reset[T]) VerifyChecksum() error { return c.Checksum.Verify(c.Value) }
+
+// withV2 is like reset, but encodes with encoding/json/v2.
+type withV2[T any] struct{ reset[T] }
+
+func withV2Of[T any](value T) *withV2[T] { return &withV2[T]{*resetOf(value)} }
+
+func (c *withV2[T]) MarshalCheckpoint() ([]byte, error) {
+	c.Checksum = checksum.New(c.Value)
+	return jsonv2.Marshal(c.reset)
+}
 
 // merged has the style of the kubelet: it decodes into what a constructor has made.
 type merged[T any] struct {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -23,6 +24,7 @@ const (
 	inInterface reason = "a value in an interface can come back with another type; use a concrete type"
 	notStored   reason = "JSON does not store such a field; leave it out of the checksum"
 	omitted     reason = "an empty map or slice comes back as nil; remove omitempty"
+	madeEmpty   reason = "with encoding/json/v2, a nil map or slice comes back empty; make it before you compute the checksum"
 )
 
 var reasonsByType = map[string]reason{
@@ -40,9 +42,13 @@ func fullName(t reflect.Type) string { return t.PkgPath() + "." + t.Name() }
 func refusal(decoded Checkpoint) error {
 	const named = 5
 	suspects := suspectsIn(decoded)
-	hidesOmitted := len(suspects) > 1 && suspects[omitted] != nil // most nil maps and slices were never set, so they are not named
-	if hidesOmitted {
-		delete(suspects, omitted)
+	// Most nil or empty maps and slices have not changed, so they are named only if there is no better suspect.
+	better := maps.Clone(suspects)
+	delete(better, omitted)
+	delete(better, madeEmpty)
+	hidesOmitted := len(better) > 0 && suspects[omitted] != nil
+	if len(better) > 0 {
+		suspects = better
 	}
 	var causes []string
 	for why, set := range suspects {
@@ -89,6 +95,8 @@ func suspectsIn(decoded Checkpoint) map[reason]map[string]bool {
 		case kind == reflect.Pointer && !v.IsNil() && !seen[pointer{t, v.Pointer()}]:
 			seen[pointer{t, v.Pointer()}] = true
 			walk(path, v.Elem())
+		case (kind == reflect.Map || kind == reflect.Slice) && !v.IsNil() && v.Len() == 0:
+			add(madeEmpty, path)
 		case kind == reflect.Map || kind == reflect.Slice || kind == reflect.Array:
 			for key, element := range v.Seq2() {
 				walk(path+"[*]", key)
@@ -97,8 +105,10 @@ func suspectsIn(decoded Checkpoint) map[reason]map[string]bool {
 		case kind == reflect.Struct && !isMutex(t):
 			for field, value := range v.Fields() {
 				switch name, kind := path+"."+field.Name, value.Kind(); {
-				case isOmitted(field) && (kind == reflect.Map || kind == reflect.Slice) && value.IsNil():
-					add(omitted, name)
+				case isOmitted(field) && (kind == reflect.Map || kind == reflect.Slice) && value.Len() == 0:
+					if value.IsNil() { // otherwise the check itself may have made it
+						add(omitted, name)
+					}
 				case isStored(field) || path == "value": // the top level is plain data
 					walk(name, value)
 				case value.IsZero() && !isMutex(field.Type) && !decodesItself(t):
