@@ -77,7 +77,7 @@ func (r *reader) isChangedSinceStart(path string) bool {
 	// If path is a link, either its target or the link itself may have been replaced.
 	for _, stat := range []func(string) (fs.FileInfo, error){r.files.stat, r.files.root.Lstat} {
 		info, err := stat(path)
-		if err == nil && (info.ModTime().After(started) || r.isInstalledSinceStart(info)) {
+		if err == nil && (info.ModTime().After(started) || isInstalledSinceStart(r.files, info)) {
 			return true
 		}
 	}
@@ -86,7 +86,7 @@ func (r *reader) isChangedSinceStart(path string) bool {
 
 // isInstalledSinceStart reports whether a file was put in its place after the kubelet created its socket. It compares the
 // change times of their inodes, because package managers, mv and cp -p keep an older modification time.
-func (r *reader) isInstalledSinceStart(file fs.FileInfo) bool {
-	socket, err := r.files.stat(kubeletSocket)
+func isInstalledSinceStart(files nodeFiles, file fs.FileInfo) bool {
+	socket, err := files.stat(kubeletSocket)
 	return err == nil && input.ChangeTime(file).After(input.ChangeTime(socket))
 }

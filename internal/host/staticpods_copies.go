@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
@@ -73,5 +74,29 @@ func (r staticPodReader) manifestToRun(pod node.Pod, copies []staticManifest) (m
 			changed = refused.written
 		}
 	}
+	if !hasNoNewFile {
+		if arrived := r.arrivalOfBackup(copies[chosen], copies[:chosen]); arrived.After(changed) {
+			changed = arrived
+		}
+	}
 	return copies[chosen], changed
+}
+
+// arrivalOfBackup returns when winner got its name, if it is a backup that has appeared since the kubelet's last start. Otherwise
+// it returns the zero time. Tools such as sed -i.bak and cp -p leave the old modification time on a backup, so only the change time
+// of its inode shows that it is new. earlier are the pod's files that come before winner.
+func (r staticPodReader) arrivalOfBackup(winner staticManifest, earlier []staticManifest) time.Time {
+	if !r.snap.Live || isNamedLikeManifest(winner.path) { // in a copy of a node, every inode is new
+		return time.Time{}
+	}
+	// After chmod, or after all files were moved out and back, the other files have new change times too, and the same file wins.
+	isOnlyTouched := func(m staticManifest) bool {
+		info, err := r.files.stat(m.path)
+		return err == nil && isInstalledSinceStart(r.files, info) && !m.written.After(lastStart(r.files))
+	}
+	info, err := r.files.stat(winner.path)
+	if err != nil || !isInstalledSinceStart(r.files, info) || slices.ContainsFunc(earlier, isOnlyTouched) {
+		return time.Time{}
+	}
+	return input.ChangeTime(info)
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -88,9 +89,67 @@ func TestEditBesideABackup(t *testing.T) {
 	}
 }
 
+const (
+	lastStart     = "var/lib/kubelet/device-plugins/kubelet.sock" // a kubelet creates it when it starts
+	ansibleBackup = "api.yaml.4711.2027-01-08@11:32:33~"
+)
+
+// These tools leave the old modification time on a backup. They run while the kubelet is down.
+func TestBackupWithAnOldTime(t *testing.T) {
+	const edit = "'s/image: app/image: new/' api.yaml"
+	for _, c := range []struct {
+		backup, command string // the backup is older than the pod
+		want            int
+	}{
+		{"api.bak", "sed -i.bak " + edit, exitBad},
+		{"api.yaml.bak", "sed -i.bak " + edit, exitBad},
+		{"api.bak", "cp -p api.yaml api.yaml.orig", exitBad},
+		{"api.bak", "cp -p api.yaml " + ansibleBackup + " && sed -i " + edit, exitBad},
+		{"api.bak", "mv api.bak api.yaml.bak", exitBad},
+		{"api.bak", "cp -p api.yaml api.old", exitGood},
+		{"api.yaml.bak", "sed -i " + edit, exitGood},
+		{"api.yaml.bak", "chmod 600 api.yaml.bak", exitGood},
+		{"api.yaml.bak", "chmod 600 api* && touch .api.yaml.swp", exitGood},
+		{"api.yaml.bak", "mv api* .. && mv ../api* .", exitGood},
+	} {
+		t.Run(c.command, func(t *testing.T) {
+			t.Parallel()
+			n, root := withBackup(t, c.backup), t.TempDir()
+			n.Others[lastStart] = ""
+			for name, record := range n.Others {
+				n.Others[name] = withCreationTime(record, fakenode.LongAgo.Add(time.Hour))
+			}
+			n.Write(root)
+			setModTime(t, root+"/"+manifestDir, fakenode.LongAgo)
+			setModTime(t, root+"/"+lastStart, fakenode.LongAgo.Add(time.Minute))
+			time.Sleep(30 * time.Millisecond) // the change time of an inode cannot be set, and its clock is coarse
+			tool := exec.Command("sh", "-c", c.command)
+			tool.Dir = root + "/" + manifestDir
+			if out, err := tool.CombinedOutput(); err != nil {
+				t.Fatalf("%v: %s", err, out)
+			}
+			if c.want == exitBad {
+				saysAlsoOfArchive(t, root, exitBad, "restart default/api-")
+			} else {
+				saysAlsoOfArchive(t, root, exitGood)
+			}
+		})
+	}
+}
+
+func TestNoteOnADatedBackup(t *testing.T) {
+	root := t.TempDir()
+	withBackup(t, ansibleBackup).Write(root)
+	saysAlsoOfArchive(t, root, exitGood, runsInsteadOf(ansibleBackup, "api.yaml"), "moving any of these files can restart the pod")
+
+	refusal := logHeader + `"Could not process manifest file" err="no name" path="/` + manifestDir + ansibleBackup + `"` + "\n"
+	if _, out := runWithInput(refusal, "explain", "-", "--root", root); !strings.Contains(out, ansibleBackup+" is a backup, move it out") {
+		t.Errorf("want a step that moves the backup:\n%s", out)
+	}
+}
+
 // The pod runs from the backup. If an edit makes that file invalid, the kubelet replaces the pod with the one from api.yaml.
 func TestEditMakesTheRunningBackupInvalid(t *testing.T) {
-	const lastStart = "var/lib/kubelet/device-plugins/kubelet.sock" // a kubelet creates it when it starts
 	for name, edit := range map[string][2]string{
 		"bad syntax":  {"metadata:", "metadata;"},
 		"a reference": {"spec: {", "spec: {serviceAccountName: api, "},

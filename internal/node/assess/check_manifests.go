@@ -180,7 +180,8 @@ func (ch checker) noteOnCopies() string {
 		return ""
 	}
 	return "the kubelet runs " + strings.Join(choices, ", and ") +
-		", because the last valid manifest by name wins for each pod; keep backups outside the directory"
+		", because the last valid manifest by name wins for each pod. Keep backups outside the directory, " +
+		"but note that moving any of these files can restart the pod"
 }
 
 func podsLackingManifest(inv *inventory.Inventory) (pods []startup.Holder) {

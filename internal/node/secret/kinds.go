@@ -39,6 +39,9 @@ var (
 	alternating = lazyregexp.New(`\d\pL{2,}\d+\pL{2}`)
 	hostName    = lazyregexp.New(`^[[:alnum:]][-.\w]{0,252}$`)
 	pathChars   = lazyregexp.New(`^[-./+~*@\pL\pN_]*$`)
+	// dateAndTime matches the time in the name of a backup, as in api.yaml.4711.2027-01-08@11:32:33~. The date tells its colons from
+	// that of a login, such as user01:42pass@host.
+	dateAndTime = lazyregexp.New(`20\d\d[-.]?[01]\d[-.]?[0-3]\d[-.@_T][0-2]\d:[0-5]\d(:[0-5]\d)?([-+][01]\d:[0-5]\d)?`)
 )
 
 // IsNumbers reports whether text has only numbers and their units, as a cpuset, a quantity or a duration has.
@@ -143,7 +146,9 @@ func IsValue(text string) bool { return IsNumbers(text) || IsID(text) }
 
 // IsPath reports whether text is a path and nothing else. That needs checking even for the value of a path flag: after an unclosed
 // quote, the value may also contain an assignment, a URL or more words, which can be secret.
-func IsPath(text string) bool { return len(text) <= maxPath && pathChars().MatchString(text) }
+func IsPath(text string) bool {
+	return len(text) <= maxPath && (pathChars().MatchString(text) || pathChars().MatchString(dateAndTime().ReplaceAllString(text, "")))
+}
 
 // IsHostName reports whether text can be the name of a node. Such a name never starts with a dash, so no command reads it as an
 // option.

@@ -42,3 +42,18 @@ func TestRandomLettersAreRarelyAName(t *testing.T) {
 		t.Errorf("%d of 1000 random words pass for names, want at most 25", passed)
 	}
 }
+
+func TestPathWithATimeOfDay(t *testing.T) {
+	for path, want := range map[string]bool{
+		"/m/api.yaml.4711.2027-01-08@11:32:33~": true, // Ansible
+		"/m/api.yaml.2027-01-08T11:32:33+01:00": true, // date -Is
+		"/m/api.yaml.20270108-11:32":            true,
+		"/m/api.yaml.11:32:33":                  false,
+		"user01:42pass@host":                    false,
+		"/2027-01-08_11:32/user:walnut@host":    false,
+	} {
+		if IsPath(path) != want {
+			t.Errorf("IsPath(%q) is not %t", path, want)
+		}
+	}
+}
