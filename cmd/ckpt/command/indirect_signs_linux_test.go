@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
@@ -29,6 +30,33 @@ func TestOlderFilesUnderARunningKubelet(t *testing.T) {
 	const pod = "node-8/slow-init-3d-7d44b858b9-n5nkf"
 	says(t, "verify "+trial+"/node.tar.gz", exitUndecided, pod, "--pods -")
 	says(t, "verify "+trial+"/node.tar.gz --pods "+trial+"/pods.json", exitBad, pod+" have exclusive CPUs that cpu_manager_state does not list")
+}
+
+// Up to kubelet 1.32, and without a static memory policy, no other file names a pod that the CPU file lacks.
+func TestOlderCPUFileThatNoOtherFileContradicts(t *testing.T) {
+	const lacksPod = "prod/db has exclusive CPUs that cpu_manager_state does not list"
+	n := newPodNode(t, podNeeds{pinned: true})
+	n.useRelease132()
+	n.kubeletRuns = true
+	delete(n.Config, "memoryManagerPolicy")
+	delete(n.Config, "reservedMemory")
+	delete(n.Files, fakenode.MemoryFile)
+	id, _ := runtimeIDs(dbUID)
+	n.Others["run/"+crioRecords+id+"/userdata/config.json"] = n.RuntimeRecord(dbUID, "app", "2-3", nil)
+	says(t, "verify "+strings.Join(n.write(true), " "), exitGood)
+
+	n.forgetDB(fakenode.CPUFile)
+	for _, withPods := range []bool{false, true} {
+		flags := n.write(withPods)
+		node := strings.Join(flags, " ")
+		says(t, "verify "+node, exitBad, lacksPod, "ckpt fix")
+		if _, plan, _ := runCkpt(append([]string{"fix", "--dry-run"}, flags...)...); !strings.Contains(plan, "rebuild") {
+			t.Errorf("want a rebuild of the file:\n%s", plan)
+		}
+
+		setModTime(t, flags[1]+"/var/lib/kubelet/"+fakenode.CPUFile, time.Now().Add(time.Hour))
+		saysNot(t, "verify "+node, lacksPod) // the pod may just have been deleted by force
+	}
 }
 
 // On this real node, the kubelet lost its device file, and then recorded another device for a pod that waited for a resize.

@@ -204,9 +204,8 @@ func (f *finder) podsMissingCPUs(state *kubelet.CPUState) (pods []startup.Holder
 	for _, uid := range unlisted.PodLevelOnly { // no container runs on the CPUs that these pods lack
 		delete(suspects, uid)
 	}
-	// The containers can confirm or clear the suspects. If pods run while the kubelet is down (OverridesFiles), the containers are
-	// better evidence than the files, and are checked even if there is no suspect.
-	needsContainers := len(suspects) > 0 || f.input.Running.OverridesFiles()
+	// The containers can confirm or clear the suspects, and may show pods that no file names.
+	needsContainers := len(suspects) > 0 || f.input.Running.DecidesPinnedPods(unlisted.All)
 	if needsContainers && f.canInferAssignments() {
 		hasUnlistedCPUs := func(c startup.Assignment) bool {
 			return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(state, c) && !f.mayShareForPodLevel(state, c)

@@ -47,11 +47,8 @@ func (p *planner) cpuStateMayLackPods() bool {
 	if st == nil { // it is missing or damaged
 		return true
 	}
-	if p.input.Running.OverridesFiles() { // pods run while the kubelet is down, so their cgroups are the better evidence
-		return true
-	}
-	namedOnlyByOtherFiles := p.evidence().UnlistedPods(st).Pods
-	return len(namedOnlyByOtherFiles) > 0
+	unlisted := p.evidence().UnlistedPods(st)
+	return len(unlisted.Pods) > 0 || p.input.Running.DecidesPinnedPods(unlisted.All)
 }
 
 // rebuildCPUs proposes a cpu_manager_state that gives each container the CPUs it really has, as its cgroup or the
