@@ -95,7 +95,7 @@ func (r *record) loggedAt() Place {
 		if shown == "" {
 			shown = at.Format("Jan 02 15:04:05")
 		}
-		if !prefixAt.IsZero() && prefixAt.Year() != 0 {
+		if hasYear(prefixAt) {
 			at = withYearAndZone(at, prefixAt)
 		}
 		return Place{Time: shown, at: at, source: fromKlogHeader, prefixAt: prefixAt}
@@ -115,6 +115,8 @@ func (r *record) loggedAt() Place {
 	inText := string(anyTime().Find(head(r.text)))
 	return Place{Time: inText, at: parseTime(inText), source: fromText}
 }
+
+func hasYear(t time.Time) bool { return !t.IsZero() && t.Year() != 0 }
 
 // withYearAndZone completes the time of a klog header so that it is closest to that of the line's prefix. The kubelet may log in
 // the prefix's time zone or in UTC, and the two times can lie on either side of New Year.
@@ -170,6 +172,10 @@ func parseAge(text string) time.Duration {
 
 // since returns how much later p is in time than other, and whether that is known.
 func (p Place) since(other Place) (elapsed time.Duration, known bool) {
+	// Two sources may use different time zones, as klog does in a journal that was exported in UTC. The prefixes share one zone.
+	if p.source != other.source && hasYear(p.prefixAt) && hasYear(other.prefixAt) {
+		return p.prefixAt.Sub(other.prefixAt), true
+	}
 	if !p.needsTimeline(other) {
 		return timeBetween(other.at, p.at)
 	}

@@ -202,6 +202,35 @@ func TestKlogHeaderGetsYearAndZoneOfPrefix(t *testing.T) {
 	}
 }
 
+// journalctl -o json has its times in UTC, while klog's header has the kubelet's local time.
+func TestJournalAsJSONOutsideUTC(t *testing.T) {
+	for _, hours := range []float64{0, 5.5, 8, 14, -5, -11} {
+		zone := time.FixedZone("", int(hours*3600))
+		for name, c := range map[string]struct {
+			entries   []entry
+			isCurrent bool
+		}{
+			"a failure after a start": {daysAgo(0, routine, kubeletStarts, kubeletExits), true},
+			"a start after a failure": {daysAgo(0, kubeletExits, routine, kubeletStarts), false},
+		} {
+			for _, entries := range [][]entry{c.entries, reversed(c.entries)} {
+				var log strings.Builder
+				for _, e := range entries {
+					program, text := "systemd", e.text
+					if e.severity != "" {
+						program, text = "kubelet", strings.TrimSpace(journalOf([]entry{{e.at.In(zone), e.severity, e.text}}, ""))
+					}
+					fmt.Fprintf(&log, `{"__REALTIME_TIMESTAMP":"%d","_HOSTNAME":"a","SYSLOG_IDENTIFIER":%q,"MESSAGE":%q}`+"\n",
+						e.at.UnixMicro(), program, text)
+				}
+				if r := scan(t, log.String()); (r.Unknown != nil) != c.isCurrent {
+					t.Errorf("%s, %v hours from UTC: got %q, want a current failure: %v", name, hours, summary(r), c.isCurrent)
+				}
+			}
+		}
+	}
+}
+
 func TestPodsDoNotCrowdOutTheKubeletsStart(t *testing.T) {
 	var log strings.Builder
 	log.WriteString(failedStart(0, corruptError) + started(1))
