@@ -129,7 +129,8 @@ func ParsePod(text []byte) (*Spec, error) {
 	}
 	var object podObject
 	if err := json.Unmarshal(text, &object); err != nil {
-		return nil, MalformedError{cmp.Or(oldjson.Unmarshal(text, new(podObject)), err)} // the old decoder's error is the same with every Go
+		// The error of encoding/json quotes the keys of maps, which may be secret. That of the old decoder does not.
+		return nil, MalformedError{cmp.Or(oldjson.Unmarshal(text, new(podObject)), err)}
 	}
 	spec, err := object.toSpec()
 	if err != nil {

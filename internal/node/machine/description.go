@@ -14,7 +14,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/charset"
-	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -299,11 +298,6 @@ func decodeStrict(blob []byte, into any) error {
 	case errors.As(err, &syntax):
 		return fmt.Errorf("not JSON: %w at byte %d", err, syntax.Offset)
 	case errors.As(err, &mistyped):
-		// Go 1.27 names the field differently. Decode again in the old way, so that the text is the same with every Go version.
-		var oldStyle *json.UnmarshalTypeError
-		if errors.As(oldjson.Unmarshal(blob, into), &oldStyle) {
-			return rewordTypeError(oldStyle)
-		}
 		return rewordTypeError(mistyped)
 	case err != nil:
 		return errors.New(strings.TrimPrefix(err.Error(), "json: "))
@@ -319,6 +313,5 @@ func rewordTypeError(err *json.UnmarshalTypeError) error {
 	if err.Field == "" {
 		return fmt.Errorf("found a JSON %s where an object was expected", err.Value)
 	}
-	field := strings.TrimPrefix(err.Field, "regular.") // an embedded Go struct, which is not part of the JSON
-	return fmt.Errorf("field %q is a JSON %s, not %s", field, err.Value, jsonType(err.Type.Kind()))
+	return fmt.Errorf("field %q is a JSON %s, not %s", err.Field, err.Value, jsonType(err.Type.Kind()))
 }

@@ -72,7 +72,7 @@ func TestParseMachineRefuses(t *testing.T) {
 		`{"numa":[{"id":0}],"memoryPerNuma":[1]}`:               `"memoryPerNuma" contradicts the nodes in "numa"`,
 		`{"socket":1}`:                                          `unknown field "socket"`,
 		`{"sockets":"two"}`:                                     `field "sockets" is a JSON string, not a whole number`,
-		`{"memoryPerNuma":[-1]}`:                                `field "memoryPerNuma" is a JSON number -1, not a whole number that is not negative`,
+		`{"memoryPerNuma":[-1]}`:                                `field "memoryPerNuma.0" is a JSON number -1, not a whole number that is not negative`,
 		`{"numa":null}`:                                         `"numa" lists no node`,
 		`{"numa":[],"coresPerNuma":4}`:                          `"numa" lists no node`,
 		`{"numa":{}}`:                                           `field "numa" is a JSON object, not an array`,

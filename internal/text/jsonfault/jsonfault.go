@@ -37,7 +37,7 @@ func Find(blob []byte) *Fault {
 	if json.Valid(blob) {
 		return nil
 	}
-	// This fork has the texts and offsets of Go 1.26 with every toolchain.
+	// This fork has the texts and offsets that kubelets up to 1.37 report, and the cases below rely on them.
 	err := kjson.UnmarshalCaseSensitivePreserveInts(blob, new(json.RawMessage))
 	if err == nil {
 		return nil
