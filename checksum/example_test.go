@@ -14,8 +14,7 @@ func Example() {
 	err := stored.Verify(Claim{"gpu-0", "db"})
 	fmt.Println(err)
 
-	var corrupt *checksum.CorruptCheckpointError
-	if errors.As(err, &corrupt) {
+	if corrupt, ok := errors.AsType[*checksum.CorruptCheckpointError](err); ok {
 		fmt.Println(corrupt.ExpectedCS, corrupt.ActualCS)
 	}
 	// Output:

@@ -83,8 +83,8 @@ func badKey(key reflect.Value, level int) (why Reason) {
 			why = cmp.Or(why, badKey(key.Index(i), level+1))
 		}
 	case kind == reflect.Struct:
-		for i := range key.NumField() {
-			why = cmp.Or(why, badKey(key.Field(i), level+1))
+		for _, field := range key.Fields() {
+			why = cmp.Or(why, badKey(field, level+1))
 		}
 	}
 	return why

@@ -19,7 +19,7 @@ func (g golden) gatesOf(writer, c string) map[string]bool {
 		if w.Writer != writer || w.Case != c {
 			continue
 		}
-		for _, gate := range strings.Split(w.Gates, ",") {
+		for gate := range strings.SplitSeq(w.Gates, ",") {
 			if name, value, _ := strings.Cut(gate, "="); name != "" {
 				gates[name] = value == "true"
 			}

@@ -113,7 +113,7 @@ func TestDiagnoseLongValues(t *testing.T) {
 // What was found before a search was stopped may not be all there is.
 func TestStoppedIsNotCertain(t *testing.T) {
 	blob := bytes.Replace(goldenByFile(t, "cpu/1.29/static-3pods.json").read(t), []byte(`"app":"2-3"`), []byte(`"app":"2-4"`), 1)
-	for left := 0; left < 1<<20; left++ {
+	for left := range 1 << 20 {
 		ctx := &countedContext{Context: context.Background(), left: left}
 		list := Diagnose(ctx, blob, DiagnoseOptions{})
 		e := list[0]

@@ -184,7 +184,7 @@ func holdsNothing(v any) bool {
 // optional members mean the same when they are null, empty or absent.
 var optional = func() map[string]bool {
 	all := map[string]bool{}
-	for _, name := range strings.Fields(`entries podEntries baselines containers machineState memoryBlocks
+	for name := range strings.FieldsSeq(`entries podEntries baselines containers machineState memoryBlocks
 		PodDeviceEntries RegisteredDevices ClaimInfoStateList ShareID skipNodeOperations structuredData
 		allocationEntries resizeStatusEntries PodLevelResources EmptyDirVolumeLimits ContainerResources limits requests claims
 		vendorClassParameters vendorClaimParameters vendorRequestParameters namedResources results`) {

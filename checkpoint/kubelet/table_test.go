@@ -147,8 +147,8 @@ func namesCover(t *testing.T, id string, names checksum.Names, typ reflect.Type)
 			visit(u.Key())
 			visit(u.Elem())
 		case reflect.Struct:
-			for i := range u.NumField() {
-				if field := u.Field(i); field.IsExported() || field.Anonymous {
+			for field := range u.Fields() {
+				if field.IsExported() || field.Anonymous {
 					visit(field.Type)
 				}
 			}

@@ -42,7 +42,7 @@ func TestGapsOfPods(t *testing.T) {
 	for without, want := range map[string]gap.Part{"": "", "sys": gap.Pods, "run": gap.Pods, "var/lib/kubelet/pods": gap.Pods,
 		"sys run": gap.Pods, "sys run var/lib/kubelet/pods": gap.Cgroups} {
 		files := withPod(nil)
-		for _, dir := range strings.Fields(without) {
+		for dir := range strings.FieldsSeq(without) {
 			maps.DeleteFunc(files, func(name, _ string) bool { return strings.HasPrefix(name, dir) })
 		}
 		n := snapshotAt(t, plant(t, files))
@@ -141,7 +141,7 @@ func TestMissingDeviceFile(t *testing.T) {
 	for has, want := range map[string][]string{"": nil, "dev/null": nil, "dev/null dev/vfio/7": nil,
 		"dev/null dev/vfio/8": {"p /dev/vfio/7"}, "dev/null proc/self/stat": {"p /dev/vfio/7"}} {
 		files := withPod(map[string]string{"var/lib/kubelet/device-plugins/kubelet_internal_checkpoint": string(state)})
-		for _, file := range strings.Fields(has) {
+		for file := range strings.FieldsSeq(has) {
 			files[file] = ""
 		}
 		var got []string

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -88,7 +89,7 @@ func passOn(dir string) error {
 	if err != nil {
 		return err
 	}
-	for _, c := range strings.Fields(string(controllers)) {
+	for c := range strings.FieldsSeq(string(controllers)) {
 		if err := os.WriteFile(dir+"/cgroup.subtree_control", []byte("+"+c), 0); err != nil {
 			return err
 		}
@@ -183,7 +184,7 @@ func removeGroups(list string) error {
 	if err != nil {
 		return nil // it never joined any
 	}
-	for _, top := range strings.Fields(string(text)) {
+	for top := range strings.FieldsSeq(string(text)) {
 		var dirs []string
 		filepath.WalkDir(top, func(path string, d os.DirEntry, err error) error {
 			if err == nil && d.IsDir() {
@@ -191,9 +192,9 @@ func removeGroups(list string) error {
 			}
 			return nil
 		})
-		for i := len(dirs) - 1; i >= 0; i-- {
+		for _, dir := range slices.Backward(dirs) {
 			for end := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-				err := os.Remove(dirs[i])
+				err := os.Remove(dir)
 				if err == nil || os.IsNotExist(err) {
 					break
 				}

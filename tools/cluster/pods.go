@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"slices"
 )
 
@@ -126,17 +127,13 @@ func (c *cluster) pods(node string) (map[string]pod, error) {
 func manifest(name, node string, spec map[string]any) map[string]any {
 	full := map[string]any{"nodeName": node, "terminationGracePeriodSeconds": 0, "enableServiceLinks": false,
 		"automountServiceAccountToken": false, "hostNetwork": true}
-	for key, value := range spec {
-		full[key] = value
-	}
+	maps.Copy(full, spec)
 	for _, kind := range []string{"initContainers", "containers"} {
 		list, _ := full[kind].([]any)
 		var all []any
 		for i, c := range list {
 			with := map[string]any{"name": fmt.Sprintf("%c%d", kind[0], i), "image": "busybox:1", "terminationMessagePath": "/tmp/end"}
-			for key, value := range c.(map[string]any) {
-				with[key] = value
-			}
+			maps.Copy(with, c.(map[string]any))
 			all = append(all, with)
 		}
 		full[kind] = all

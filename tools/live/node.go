@@ -131,7 +131,7 @@ func (n *node) apply(s step) error {
 		}
 		n.flags = append(n.flags, "--config-dir=/var/lib/kubelet/conf.d")
 	}
-	for _, flag := range strings.Fields(s.Flags) {
+	for flag := range strings.FieldsSeq(s.Flags) {
 		n.flags = append(n.flags, flag)
 		if root, ok := strings.CutPrefix(flag, "--root-dir="); ok {
 			n.root = root

@@ -97,7 +97,7 @@ func TestFitsUnknown(t *testing.T) {
 		{"The releases disagree", withGPUs, small + "," + gpuResource + "=1 --kubelet 1.35,1.37 --root DIR"},
 	} {
 		args := []string{"explain", "--fits"}
-		for _, word := range strings.Fields(c.question) {
+		for word := range strings.FieldsSeq(c.question) {
 			args = append(args, strings.NewReplacer("DIR", c.dir, "manifest.yaml", manifest).Replace(word))
 		}
 		code, out, errs := runCkpt(args...)

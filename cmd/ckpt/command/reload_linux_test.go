@@ -1,6 +1,7 @@
 package command
 
 import (
+	"maps"
 	"os"
 	"strings"
 	"testing"
@@ -54,9 +55,7 @@ func TestEditOfAUnitIsFollowedByOneReload(t *testing.T) {
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()
 			n, root := nodeWithUnit(t, ""), t.TempDir()
-			for name, text := range c.files {
-				n.Others[name] = text
-			}
+			maps.Copy(n.Others, c.files)
 			if c.isDamaged {
 				addBrace(n, fakenode.CPUFile)
 			}

@@ -121,7 +121,7 @@ func kernelList(t *testing.T, path string) (all []int) {
 	if text == "" {
 		return nil
 	}
-	for _, part := range strings.Split(text, ",") {
+	for part := range strings.SplitSeq(text, ",") {
 		from, to, isRange := strings.Cut(part, "-")
 		if !isRange {
 			to = from

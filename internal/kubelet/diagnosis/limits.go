@@ -111,8 +111,8 @@ func dumpSize(v reflect.Value) int64 {
 	case reflect.Pointer, reflect.Interface:
 		return dumpSize(v.Elem())
 	case reflect.Struct:
-		for i := range v.NumField() {
-			size += dumpSize(v.Field(i))
+		for _, field := range v.Fields() {
+			size += dumpSize(field)
 		}
 	case reflect.Map:
 		for entry := v.MapRange(); entry.Next(); {

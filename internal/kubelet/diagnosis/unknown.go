@@ -57,8 +57,7 @@ func (e *explainer) recordUnknown(text string, offset int64) {
 // typeErrorOffset decodes blob as the Go type t, and returns the offset at which the decoder reports a value of the wrong
 // type. It returns -1 if decoding succeeds or fails for another reason.
 func typeErrorOffset(blob []byte, t reflect.Type) int64 {
-	var wrong *json.UnmarshalTypeError
-	if errors.As(oldjson.Unmarshal(blob, reflect.New(t).Interface()), &wrong) {
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](oldjson.Unmarshal(blob, reflect.New(t).Interface())); ok {
 		return wrong.Offset
 	}
 	return -1

@@ -71,8 +71,7 @@ var types = &format.Types{Names: checksum.Merge(
 // Refusal returns the message that the kubelet logs when it refuses the file because of err. The kubelet adds no prefix
 // to an error in the embedded JSON.
 func (Kind) Refusal(err error, _ release.Kubelet, _ string) string {
-	var inner *format.InnerError
-	if errors.As(err, &inner) {
+	if inner, ok := errors.AsType[*format.InnerError](err); ok {
 		return inner.Text
 	}
 	return "failed to get checkpoint dra_manager_state: " + err.Error()

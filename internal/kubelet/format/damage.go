@@ -55,8 +55,7 @@ func EndsWithChecksum(blob []byte) bool { return fileEnd().Match(blob) }
 // typeDamage describes valid JSON whose types do not fit r's version.
 func (r *reading[S]) typeDamage() *Damage {
 	d := &Damage{Reason: DamageType, Error: kubeletErrorText(r.err, r.typeNames())}
-	var te *json.UnmarshalTypeError
-	if errors.As(r.err, &te) {
+	if te, ok := errors.AsType[*json.UnmarshalTypeError](r.err); ok {
 		d.Offset = te.Offset
 	}
 	return d

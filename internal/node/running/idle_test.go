@@ -75,7 +75,7 @@ func TestIdle(t *testing.T) {
 		{"a copy", "", false, "no cgroups"},
 	} {
 		n := &node{files: map[string]string{}}
-		for _, f := range strings.Fields(tt.files) {
+		for f := range strings.FieldsSeq(tt.files) {
 			name, content, _ := strings.Cut(f, "=")
 			if name[0] != '/' {
 				name = "/sys/fs/cgroup/" + name
