@@ -62,7 +62,7 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 		omitted   = " (an empty map or slice comes back as nil; remove omitempty)"
 		otherType = " (a value in an interface can come back with another type; use a concrete type)"
 		notStored = " (JSON does not store such a field; leave it out of the checksum)"
-		madeEmpty = " (with encoding/json/v2, a nil map or slice comes back empty; make it before you compute the checksum)"
+		madeEmpty = " (if you use encoding/json/v2, a nil map or slice comes back empty; initialize it before you compute the checksum)"
 	)
 	type timed struct {
 		At, Never time.Time

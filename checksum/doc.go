@@ -32,7 +32,7 @@
 //
 // A new checksum has the new name, which a program that was built with Go 1.26 rejects. To allow a rollback to such a program, pass
 // Name[json.RawMessage]("json.RawMessage") to [Sum], [Names.Seal] or migrate's Sealed. That name also applies in type arguments
-// and unnamed structs.
+// and unnamed structs. Use [Merge] to add it to other names. A State needs it only for Sealed versions, and in its Export function.
 //
 // # Values that change when they are stored
 //
@@ -46,7 +46,7 @@
 //   - Raw JSON loses its spaces, and characters such as & are escaped. Store a string.
 //   - An empty map or slice with the tag omitempty comes back as nil, unless the reader has made it before decoding. Remove
 //     the tag.
-//   - With encoding/json/v2, a nil map or slice comes back empty. Make it before you compute the checksum.
+//   - With encoding/json/v2, a nil map or slice comes back empty. Initialize it before you compute the checksum.
 //   - A value in an interface can come back with another type. For example, an int becomes a float64.
 //   - A field that JSON leaves out does not come back. A cpuset.CPUSet has only such a field, so store its String.
 //   - Some repeated addresses are printed as "<shown>", so a value must not have shared pointers.

@@ -3,20 +3,19 @@ package checksum
 import (
 	"encoding/json"
 	"reflect"
+	"regexp"
 	"strings"
-
-	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
-// Go 1.27 has made json.RawMessage an alias of jsontext.Value. So the same value has another checksum than under Go 1.26.
+// Go 1.27 has made json.RawMessage an alias of jsontext.Value. So the same value has a different checksum than under Go 1.26.
 const (
 	oldRawJSON = "json.RawMessage"
 	newRawJSON = "jsontext.Value"
 )
 
 var (
-	oldRawJSONName = lazyregexp.New(`\bjson\.RawMessage\b`)
-	newRawJSONName = lazyregexp.New(`\b(?:(encoding/)json/)?jsontext\.Value\b`)
+	oldRawJSONName = regexp.MustCompile(`\bjson\.RawMessage\b`)
+	newRawJSONName = regexp.MustCompile(`\b(?:(encoding/)json/)?jsontext\.Value\b`)
 )
 
 // A spelling says how raw JSON is named in the text of a type. It never applies to the text of a value.
@@ -32,10 +31,10 @@ const (
 func (s spelling) apply(typeText string) string {
 	switch {
 	case s == asInGo126 && strings.Contains(typeText, newRawJSON):
-		return newRawJSONName().ReplaceAllString(typeText, "${1}"+oldRawJSON)
+		return newRawJSONName.ReplaceAllString(typeText, "${1}"+oldRawJSON)
 	case s == asInGo127 && strings.Contains(typeText, oldRawJSON):
 		typeText = strings.ReplaceAll(typeText, "encoding/"+oldRawJSON, "encoding/json/"+newRawJSON)
-		return oldRawJSONName().ReplaceAllString(typeText, newRawJSON)
+		return oldRawJSONName.ReplaceAllString(typeText, newRawJSON)
 	}
 	return typeText
 }
@@ -48,8 +47,8 @@ func (names Names) spelling() spelling {
 	return asNamed
 }
 
-// matchesOtherSpelling reports whether v, which d has summed, has the checksum stored if raw JSON is spelled differently. It
-// computes another sum only if that changes the text of a type.
+// matchesOtherSpelling reports whether another spelling gives the stored checksum for v, which d has already summed. It computes
+// a sum only for a spelling that changes the text of a type.
 func (d *dumper) matchesOtherSpelling(v any, stored Checksum) bool {
 	for _, s := range []spelling{asInGo126, asInGo127, asNamed} {
 		changesText := false
@@ -63,7 +62,7 @@ func (d *dumper) matchesOtherSpelling(v any, stored Checksum) bool {
 	return false
 }
 
-// matches reports whether v has the checksum stored in this spelling.
+// matches reports whether this spelling gives the stored checksum for v.
 func (s spelling) matches(v any, names Names, stored Checksum) bool {
 	d := dumper{names: names, spelling: s}
 	sum, err := d.checksum(v)

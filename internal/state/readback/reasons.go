@@ -24,7 +24,7 @@ const (
 	inInterface reason = "a value in an interface can come back with another type; use a concrete type"
 	notStored   reason = "JSON does not store such a field; leave it out of the checksum"
 	omitted     reason = "an empty map or slice comes back as nil; remove omitempty"
-	madeEmpty   reason = "with encoding/json/v2, a nil map or slice comes back empty; make it before you compute the checksum"
+	madeEmpty   reason = "if you use encoding/json/v2, a nil map or slice comes back empty; initialize it before you compute the checksum"
 )
 
 var reasonsByType = map[string]reason{
@@ -106,7 +106,7 @@ func suspectsIn(decoded Checkpoint) map[reason]map[string]bool {
 			for field, value := range v.Fields() {
 				switch name, kind := path+"."+field.Name, value.Kind(); {
 				case isOmitted(field) && (kind == reflect.Map || kind == reflect.Slice) && value.Len() == 0:
-					if value.IsNil() { // otherwise the check itself may have made it
+					if value.IsNil() { // an empty one is no suspect, because layout.construct may have made it
 						add(omitted, name)
 					}
 				case isStored(field) || path == "value": // the top level is plain data
