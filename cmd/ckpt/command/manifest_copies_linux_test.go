@@ -142,9 +142,11 @@ func TestNoteOnADatedBackup(t *testing.T) {
 	withBackup(t, ansibleBackup).Write(root)
 	saysAlsoOfArchive(t, root, exitGood, runsInsteadOf(ansibleBackup, "api.yaml"), "moving any of these files can restart the pod")
 
-	refusal := logHeader + `"Could not process manifest file" err="no name" path="/` + manifestDir + ansibleBackup + `"` + "\n"
-	if _, out := runWithInput(refusal, "explain", "-", "--root", root); !strings.Contains(out, ansibleBackup+" is a backup, move it out") {
-		t.Errorf("want a step that moves the backup:\n%s", out)
+	const path, reason = "/" + manifestDir + ansibleBackup, "yaml: line 7: did not find expected key"
+	const err = path + ": couldn't parse as pod(" + reason + "), please check config file"
+	_, out := runWithInput(logHeader+`"Could not process manifest file" err="`+err+`" path="`+path+`"`+"\n", "explain", "-", "--root", root)
+	if !strings.Contains(out, reason) || !strings.Contains(out, path+" is a backup, move it out") {
+		t.Errorf("want the reason, and a step that moves the backup:\n%s", out)
 	}
 }
 

@@ -13,8 +13,9 @@ var (
 	pathAfterError  = lazyregexp.New(`^(.*)[">] ?path="([^"]+)"`)
 	// errorStart matches the key of the error, in either format.
 	errorStart = lazyregexp.New(`^[\s":]*(?:err"?[=:][\s"<]*)?`)
-	// pathInError matches the path with which the error begins if the manifest does not decode.
-	pathInError = lazyregexp.New(`^([^"':]+): ?(couldn't ?parse.*)`)
+	// pathInError matches the path with which the error begins if the manifest does not decode. The name of a backup can
+	// have a time of day.
+	pathInError = lazyregexp.New(`^((?:[^"':]|:\d)+): ?(couldn't ?parse.*)`)
 )
 
 func isAboutManifest(m match) bool { return m.effect == message.Skips }

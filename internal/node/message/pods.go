@@ -185,7 +185,7 @@ var rejectedWithoutDetail = []Entry{{
 const ManifestRefused = "Could not process manifest file"
 
 var refusedManifest = Topic{Title: "A static pod's manifest is refused", Effect: Skips,
-	Next:  "if {path} is a backup, move it out of the directory; otherwise, correct it (the log shows the result only after two minutes)",
+	Next:  "if {path} is a backup, move it out of the directory; otherwise, correct it (a change shows in the log only after two minutes)",
 	Codes: codes(finding.ManifestInvalid), Entries: []Entry{{
 		ID:     "manifest-refused",
 		Texts:  []Text{ManifestRefused + " {error}"},

@@ -39,8 +39,8 @@ var (
 	alternating = lazyregexp.New(`\d\pL{2,}\d+\pL{2}`)
 	hostName    = lazyregexp.New(`^[[:alnum:]][-.\w]{0,252}$`)
 	pathChars   = lazyregexp.New(`^[-./+~*@\pL\pN_]*$`)
-	// dateAndTime matches the time in the name of a backup, as in api.yaml.4711.2027-01-08@11:32:33~. The date tells its colons from
-	// that of a login, such as user01:42pass@host.
+	// dateAndTime matches the time in the name of a backup, as in api.yaml.4711.2027-01-08@11:32:33~. It requires the date, so that
+	// a login such as user01:42pass@host stays masked.
 	dateAndTime = lazyregexp.New(`20\d\d[-.]?[01]\d[-.]?[0-3]\d[-.@_T][0-2]\d:[0-5]\d(:[0-5]\d)?([-+][01]\d:[0-5]\d)?`)
 )
 
