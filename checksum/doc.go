@@ -31,8 +31,9 @@
 // [Names.Verify] accept both names, so call them instead of comparing checksums yourself.
 //
 // A new checksum has the new name, which a program that was built with Go 1.26 rejects. To allow a rollback to such a program, pass
-// Name[json.RawMessage]("json.RawMessage") to [Sum], [Names.Seal] or migrate's Sealed. That name also applies in type arguments
-// and unnamed structs. Use [Merge] to add it to other names. A State needs it only for Sealed versions, and in its Export function.
+// Name[json.RawMessage]("json.RawMessage") to [Sum], [Names.Seal] or migrate's Sealed. Unlike other names, this one also applies
+// in type arguments and unnamed structs. Use [Merge] if you rename other types too. A State needs the old name only for Sealed
+// versions, and for a checksum that your Export function computes.
 //
 // # Values that change when they are stored
 //

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"regexp"
 	"strings"
+	"sync"
 )
 
 // Go 1.27 has made json.RawMessage an alias of jsontext.Value. So the same value has a different checksum than under Go 1.26.
@@ -13,16 +14,17 @@ const (
 	newRawJSON = "jsontext.Value"
 )
 
+// Few programs need these patterns, so they are compiled at their first use.
 var (
-	oldRawJSONName = regexp.MustCompile(`\bjson\.RawMessage\b`)
-	newRawJSONName = regexp.MustCompile(`\b(?:(encoding/)json/)?jsontext\.Value\b`)
+	oldRawJSONName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\bjson\.RawMessage\b`) })
+	newRawJSONName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\b(?:(encoding/)json/)?jsontext\.Value\b`) })
 )
 
 // A spelling says how raw JSON is named in the text of a type. It never applies to the text of a value.
 type spelling int
 
 const (
-	asNamed spelling = iota // as Names.TypeString prints it
+	asNamed spelling = iota // as Names.TypeString prints it, which can mix both names
 	asInGo126
 	asInGo127
 )
@@ -31,15 +33,16 @@ const (
 func (s spelling) apply(typeText string) string {
 	switch {
 	case s == asInGo126 && strings.Contains(typeText, newRawJSON):
-		return newRawJSONName.ReplaceAllString(typeText, "${1}"+oldRawJSON)
+		return newRawJSONName().ReplaceAllString(typeText, "${1}"+oldRawJSON)
 	case s == asInGo127 && strings.Contains(typeText, oldRawJSON):
 		typeText = strings.ReplaceAll(typeText, "encoding/"+oldRawJSON, "encoding/json/"+newRawJSON)
-		return oldRawJSONName.ReplaceAllString(typeText, newRawJSON)
+		return oldRawJSONName().ReplaceAllString(typeText, newRawJSON)
 	}
 	return typeText
 }
 
-// spelling returns the spelling for writing. The old name is for a reader that was built with Go 1.26, so it applies everywhere.
+// spelling returns the spelling for writing. A program gives the old name so that a build with Go 1.26 can read its files. That
+// build also expects the old name in type arguments and unnamed structs, where Names renames nothing.
 func (names Names) spelling() spelling {
 	if names[reflect.TypeFor[json.RawMessage]()] == oldRawJSON {
 		return asInGo126
@@ -50,12 +53,17 @@ func (names Names) spelling() spelling {
 // matchesOtherSpelling reports whether another spelling gives the stored checksum for v, which d has already summed. It computes
 // a sum only for a spelling that changes the text of a type.
 func (d *dumper) matchesOtherSpelling(v any, stored Checksum) bool {
-	for _, s := range []spelling{asInGo126, asInGo127, asNamed} {
-		changesText := false
-		for t, printed := range d.types {
-			changesText = changesText || s.apply(d.names.TypeString(t)) != printed
+	others := map[spelling]bool{}
+	for t, printed := range d.types {
+		named := d.names.TypeString(t)
+		for _, s := range []spelling{asNamed, asInGo126, asInGo127} {
+			if s.apply(named) != printed {
+				others[s] = true
+			}
 		}
-		if changesText && s.matches(v, d.names, stored) {
+	}
+	for s := range others {
+		if s.matches(v, d.names, stored) {
 			return true
 		}
 	}

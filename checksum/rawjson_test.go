@@ -80,7 +80,7 @@ func TestWritingRawJSON(t *testing.T) {
 	}
 }
 
-// Commit 46847dca did not apply the old name within an unnamed struct.
+// Commit 46847dca wrote this checksum. It has the old name for the field, and the new name in the text of the unnamed structs.
 func TestVerifyAcceptsMixedNamesOfRawJSON(t *testing.T) {
 	stored := checksum.Checksum(2920596391)
 	if err := rawNames["old name"].Verify(rawSamples["unnamed struct"].value, &stored); err != nil {

@@ -68,13 +68,13 @@ func (r staticPodReader) manifestToRun(pod node.Pod, copies []staticManifest) (m
 	// A file such as api.yaml.broken is usually new, and then the pod never ran from it. So such a file counts only if the
 	// directory shows that no file was added since the kubelet's last start.
 	changed = copies[chosen].written
-	hasNoNewFile := !r.files.modTime(path.Dir(copies[chosen].path)).After(lastStart(r.files))
+	mayHaveNewFile := r.files.modTime(path.Dir(copies[chosen].path)).After(lastStart(r.files))
 	for _, refused := range copies[chosen+1:] {
-		if (isNamedLikeManifest(refused.path) || hasNoNewFile) && refused.written.After(changed) {
+		if (isNamedLikeManifest(refused.path) || !mayHaveNewFile) && refused.written.After(changed) {
 			changed = refused.written
 		}
 	}
-	if !hasNoNewFile {
+	if mayHaveNewFile {
 		if arrived := r.arrivalOfBackup(copies[chosen], copies[:chosen]); arrived.After(changed) {
 			changed = arrived
 		}
@@ -82,14 +82,17 @@ func (r staticPodReader) manifestToRun(pod node.Pod, copies []staticManifest) (m
 	return copies[chosen], changed
 }
 
-// arrivalOfBackup returns when winner got its name, if it is a backup that has appeared since the kubelet's last start. Otherwise
-// it returns the zero time. Tools such as sed -i.bak and cp -p leave the old modification time on a backup, so only the change time
-// of its inode shows that it is new. earlier are the pod's files that come before winner.
+// arrivalOfBackup returns when winner, the file that the kubelet will run, appeared in the directory. It returns the zero time
+// unless winner is a backup that is new since the kubelet's last start. earlier are the pod's files whose names sort before winner.
+//
+// Tools such as sed -i.bak and cp -p leave the old modification time on a backup, so only the change time of its inode shows
+// that it is new.
 func (r staticPodReader) arrivalOfBackup(winner staticManifest, earlier []staticManifest) time.Time {
 	if !r.snap.Live || isNamedLikeManifest(winner.path) { // in a copy of a node, every inode is new
 		return time.Time{}
 	}
-	// After chmod, or after all files were moved out and back, the other files have new change times too, and the same file wins.
+	// A change time is also new after chmod, or after the files were moved out and back. The sign of that is an earlier file with a
+	// new change time and an old modification time.
 	isOnlyTouched := func(m staticManifest) bool {
 		info, err := r.files.stat(m.path)
 		return err == nil && isInstalledSinceStart(r.files, info) && !m.written.After(lastStart(r.files))

@@ -97,7 +97,8 @@ func TestExplainManifestThatWasCorrected(t *testing.T) {
 		"only on another host": {refused + other("node-b kubelet", 900, "09:10:00", "09:30:00"), false},
 		"by another program":   {refused + other("node-a kube-proxy", 7, "09:10:00", "09:30:00"), false},
 	} {
-		want, wantCode := "if /etc/kubernetes/manifests/db.yaml is a backup, move it out of the directory; otherwise, correct it", exitBad
+		want, wantCode := "if /etc/kubernetes/manifests/db.yaml is a backup, move it out of the directory; otherwise, correct it "+
+			"(a change shows in the log only after two minutes)", exitBad
 		if c.isResolved {
 			want, wantCode = "the kubelet has stopped repeating this earlier error", exitUndecided
 		}

@@ -130,8 +130,8 @@ func (o *Observed) OverridesFiles() bool { return o.HasRunningPods() && !o.Kubel
 // DecidesPinnedPods reports whether the running containers decide which pods have exclusive CPUs, even if no state file names
 // those pods. allPodsListed says whether a state file lists every pod.
 //
-// The containers decide while the kubelet is down. Under a running kubelet, they decide only if there is no such list, and the
-// files have settled. Until then, a pod that the CPU file lacks may just have been deleted by force.
+// The containers decide while the kubelet is down. Under a running kubelet, they decide only if no file lists every pod, and the
+// files have settled. Before the files settle, a pod that the CPU file lacks may just have been deleted by force.
 func (o *Observed) DecidesPinnedPods(allPodsListed bool) bool {
 	return o.OverridesFiles() || (o.HasRunningPods() && !allPodsListed && o.isSettled())
 }

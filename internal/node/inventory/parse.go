@@ -129,7 +129,7 @@ func ParsePod(text []byte) (*Spec, error) {
 	}
 	var object podObject
 	if err := json.Unmarshal(text, &object); err != nil {
-		// The error of encoding/json quotes the keys of maps, which may be secret. That of the old decoder does not.
+		// The error of encoding/json quotes the keys of maps, which may be secret. The error of oldjson leaves them out.
 		return nil, MalformedError{cmp.Or(oldjson.Unmarshal(text, new(podObject)), err)}
 	}
 	spec, err := object.toSpec()

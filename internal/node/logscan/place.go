@@ -172,7 +172,8 @@ func parseAge(text string) time.Duration {
 
 // since returns how much later p is in time than other, and whether that is known.
 func (p Place) since(other Place) (elapsed time.Duration, known bool) {
-	// Two sources may use different time zones, as klog does in a journal that was exported in UTC. The prefixes share one zone.
+	// Two sources may use different time zones. For example, a journal's export has UTC, while klog's header has local time. The
+	// prefixes of both lines come from the journal, so they can be compared.
 	if p.source != other.source && hasYear(p.prefixAt) && hasYear(other.prefixAt) {
 		return p.prefixAt.Sub(other.prefixAt), true
 	}

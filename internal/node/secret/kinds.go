@@ -147,7 +147,13 @@ func IsValue(text string) bool { return IsNumbers(text) || IsID(text) }
 // IsPath reports whether text is a path and nothing else. That needs checking even for the value of a path flag: after an unclosed
 // quote, the value may also contain an assignment, a URL or more words, which can be secret.
 func IsPath(text string) bool {
-	return len(text) <= maxPath && (pathChars().MatchString(text) || pathChars().MatchString(dateAndTime().ReplaceAllString(text, "")))
+	if len(text) > maxPath {
+		return false
+	}
+	if strings.Contains(text, ":") { // only a time of day may have a colon
+		text = dateAndTime().ReplaceAllString(text, "")
+	}
+	return pathChars().MatchString(text)
 }
 
 // IsHostName reports whether text can be the name of a node. Such a name never starts with a dash, so no command reads it as an

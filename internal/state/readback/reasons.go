@@ -106,7 +106,8 @@ func suspectsIn(decoded Checkpoint) map[reason]map[string]bool {
 			for field, value := range v.Fields() {
 				switch name, kind := path+"."+field.Name, value.Kind(); {
 				case isOmitted(field) && (kind == reflect.Map || kind == reflect.Slice) && value.Len() == 0:
-					if value.IsNil() { // an empty one is no suspect, because layout.construct may have made it
+					// An empty field is not blamed on encoding/json/v2, because this package initializes such fields before it decodes.
+					if value.IsNil() {
 						add(omitted, name)
 					}
 				case isStored(field) || path == "value": // the top level is plain data
