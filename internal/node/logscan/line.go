@@ -96,14 +96,15 @@ func fromExport(line []byte) (prefix, text []byte) {
 	return fromCSV(line)
 }
 
-var hostField = lazyregexp.New(`"[\w.]*(?i:host|node|instance|computer)[\w.]*": ?(?:\{"name": ?)?"([\w.-]+)"`)
+var hostField = lazyregexp.New(`"[\w.]*(?i:host|node|instance|computer)[\w.]*" ?: ?(?:\{"name": ?)?"([\w.-]+)"`)
 
 // fromJSON unpacks a line that journalctl or a log collector has exported as JSON. It builds the prefix that the line
 // would have in a journal: "TIME HOST PROGRAM[0]: ". Other lines, such as events and the kubelet's own JSON, are
 // returned as they are, with a nil prefix.
 func fromJSON(line []byte) (prefix, text []byte) {
 	object := bytes.Trim(line, "[], \x1e") // the punctuation of an array, and the separator of json-seq
-	isObject := bytes.HasPrefix(object, []byte(`{"`))
+	// systemd 239 and older put a space after the brace, and around each colon.
+	isObject := bytes.HasPrefix(object, []byte(`{"`)) || bytes.HasPrefix(object, []byte(`{ "`))
 	if !isObject || bytes.Contains(object, []byte(`"msg":`)) { // "msg" marks the kubelet's own JSON
 		return nil, line
 	}

@@ -101,6 +101,9 @@ var forms = map[string]func(err string) string{
 		return `10.0.0.1: {"ts":1772528400000.1,"caller":"kubelet.go:1","msg":"Failed to start ContainerManager","err":` + toJSON(err) + "}"
 	},
 	"journal as JSON": func(err string) string { return `{"_PID":"900","MESSAGE":` + toJSON(failedStart(0, err)) + "}" },
+	"journal as JSON, from systemd 239": func(err string) string {
+		return `{ "__CURSOR" : "s=1;i=2", "_PID" : "900", "MESSAGE" : ` + toJSON(failedStart(0, err)) + " }"
+	},
 	"logrus": func(err string) string {
 		return `time="2026-03-03T09:00:00Z" level=fatal msg=` + strconv.Quote("kubelet exited: "+err)
 	},

@@ -2,6 +2,7 @@ package logscan
 
 import (
 	"fmt"
+	"reflect"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -227,6 +228,24 @@ func TestJournalAsJSONOutsideUTC(t *testing.T) {
 					t.Errorf("%s, %v hours from UTC: got %q, want a current failure: %v", name, hours, summary(r), c.isCurrent)
 				}
 			}
+		}
+	}
+}
+
+// systemd 239 and older put spaces into the output of journalctl -o json.
+func TestJournalAsJSONOfOldSystemd(t *testing.T) {
+	const form = `{ "__CURSOR" : "s=1;i=2", "__REALTIME_TIMESTAMP" : "%d", "_HOSTNAME" : %q, "SYSLOG_IDENTIFIER" : "kubelet", "MESSAGE" : %q }` + "\n"
+	failedAt := time.Date(2026, 3, 3, 9, 0, 0, 0, time.UTC)
+	failure := fmt.Sprintf(form, failedAt.UnixMicro(), "a", failedStart(0, corruptError))
+	for host, isResolved := range map[string]bool{"a": true, "b": false} {
+		log := failure + fmt.Sprintf(form, failedAt.Add(time.Second).UnixMicro(), host, started(1))
+		r := scan(t, log)
+		if len(r.Findings) != 1 || r.Findings[0].Resolved != isResolved || r.Findings[0].Newest.Host != "a" {
+			t.Errorf("after a start on %s: got %q, want a failure on host a that is resolved: %v", host, summary(r), isResolved)
+		}
+		compact := strings.NewReplacer(`{ "`, `{"`, `" : "`, `":"`, `", "`, `","`, `" }`, `"}`).Replace(log)
+		if want := scan(t, compact); !reflect.DeepEqual(r, want) {
+			t.Errorf("after a start on %s: got %+v, want %+v as without the spaces", host, r, want)
 		}
 	}
 }
