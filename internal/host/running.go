@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -55,9 +56,14 @@ func (n runningFiles) Read(file string) ([]byte, time.Time, error) {
 // could be found.
 func (r *reader) readRunning(ctx context.Context) {
 	pods := runningReader{r.snap, r.files, r.opts}
-	observed := recordOrReplay(r, &r.facts.Pods, func() running.Observation { return pods.observeSettledPods(ctx) })
-	r.snap.Gaps = append(r.snap.Gaps, pods.gapsOf(observed)...)
-	r.snap.PodsInFlux = observed.Transient
+	r.useObservation(recordOrReplay(r, &r.facts.Pods, func() running.Observation { return pods.observeSettledPods(ctx) }))
+}
+
+// useObservation sets Snapshot.Running and the gaps about running pods. It replaces those of an earlier observation.
+func (r *reader) useObservation(observed running.Observation) {
+	r.snap.Gaps = slices.DeleteFunc(r.snap.Gaps, func(g gap.Gap) bool { return g.Part == gap.Pods || g.Part == gap.Runtime })
+	r.snap.Gaps = append(r.snap.Gaps, runningReader{r.snap, r.files, r.opts}.gapsOf(observed)...)
+	r.snap.Running, r.snap.FormerCPUs, r.snap.PodsInFlux = nil, nil, observed.Transient
 	if foundAllPods := observed.Incomplete == ""; foundAllPods {
 		r.snap.Running = &startup.Running{
 			Alive:          observed.Busy,

@@ -20,11 +20,18 @@ import (
 // kubectl get pods. It fails if one of those pods is malformed.
 func (r *reader) readSpecs() error {
 	evidence := r.podEvidence()
-	r.snap.Specs.ByUID = map[string]*inventory.Spec{}
 	r.selectListedPods(evidence)
 	r.useListedNodeName() // the names of static pods end with it
-	r.addStaticSpecs(evidence)
-	r.addListedSpecs(evidence)
+	onceStopped, stopping := r.readStaticPods(evidence)
+	if len(stopping) > 0 {
+		r.recordStoppingPods(stopping)
+		evidence, onceStopped = r.podEvidence(), nil
+	}
+	r.snap.Specs = r.combineSpecs(r.facts.StaticPods, evidence)
+	if onceStopped != nil {
+		r.snap.Specs.OnceStopped = new(r.combineSpecs(*onceStopped, evidence))
+	}
+	r.addPodNames(usableSpecs(r.facts.StaticPods.Specs), evidence)
 	if r.podList == nil {
 		return nil
 	}
@@ -34,29 +41,65 @@ func (r *reader) readSpecs() error {
 	return nil
 }
 
-// addStaticSpecs reads the manifests of static pods into Snapshot.Specs, and adds the pod names that only they reveal to
-// Snapshot.Pods. evidence says which pods the node has now.
-func (r *reader) addStaticSpecs(evidence inventory.Evidence) {
-	static := recordOrReplay(r, &r.facts.StaticPods, func() inventory.StaticPods {
-		return staticPodReader{r.snap, r.files, r.loggedPods}.readStaticPods(evidence)
+// readStaticPods reads the manifests of static pods into r.facts.StaticPods. evidence says which pods the node has now.
+//
+// The results are set only for a running kubelet, and not for the output of ckpt collect. onceStopped is what ckpt will read after
+// that kubelet has stopped. stopping are the names of the pods that the kubelet is stopping, by UID.
+func (r *reader) readStaticPods(evidence inventory.Evidence) (onceStopped *inventory.StaticPods, stopping map[string]node.Pod) {
+	recordOrReplay(r, &r.facts.StaticPods, func() inventory.StaticPods {
+		now := staticPodReader{r.snap, r.files, r.loggedPods}
+		manifests, dirState := now.readStaticManifests()
+		static := now.matchStaticPods(manifests, dirState, evidence)
+		if !r.snap.Kubelet.Running {
+			return static
+		}
+		later := staticPodReader{node.WithKubeletStopped(r.snap), r.files, r.loggedPods}
+		onceStopped = new(later.matchStaticPods(manifests, dirState, evidence))
+		onceStopped.Unread = nil // the running kubelet has read every edit
+		if r.knowsLastStart() && r.snap.Running.HasRunningPods() {
+			stopping = now.findStoppingPods(manifests, dirState, static.Invalid)
+		}
+		return static
 	})
-	r.snap.Specs.ManifestDir, r.snap.Specs.InvalidManifests = static.Dir, static.Invalid
-	r.snap.Specs.UnreadManifests, r.snap.Specs.ManifestCopies = static.Unread, static.Copies
+	return onceStopped, stopping
+}
+
+// combineSpecs returns the specs of the static pods, and of this node's pods in the output of kubectl get pods. evidence says which
+// pods the node has now.
+func (r *reader) combineSpecs(static inventory.StaticPods, evidence inventory.Evidence) inventory.Specs {
+	specs := inventory.Specs{ByUID: map[string]*inventory.Spec{}, ManifestDir: static.Dir, InvalidManifests: static.Invalid,
+		UnreadManifests: static.Unread, ManifestCopies: static.Copies, NamesOnly: r.podList != nil && r.podList.specsDropped}
 	if r.snap.InstalledSettings().Unreadable { // staticPodPath and staticPodURL are then unknown
-		r.snap.Specs.ManifestDir = inventory.DirUnknown
+		specs.ManifestDir = inventory.DirUnknown
 	}
 	for _, stored := range usableSpecs(static.Specs) {
 		spec := *stored
-		name := node.Pod{Namespace: stored.Namespace, Name: stored.Name}
 		spec.Manifest = cmp.Or(spec.Manifest, inventory.Unedited) // older archives contain only unedited manifests
-		// A pod that has never started has no UID yet, so "namespace/name" stands in for it.
 		if spec.UID == "" {
-			spec.UID = name.String()
-			r.snap.Pods[spec.UID] = name
+			spec.UID = standInUID(stored)
 		}
-		r.snap.Specs.ByUID[spec.UID] = &spec
+		specs.ByUID[spec.UID] = &spec
 	}
-	r.nameStaticPods(usableSpecs(static.Specs), evidence)
+
+	// For the output of ckpt collect, r.facts starts out with the stored list, if there is one.
+	if r.facts.ListedPods == nil {
+		return specs
+	}
+	specs.AddListed(usableSpecs(r.facts.ListedPods), evidence)
+	if r.podList != nil && !specs.Listed { // pods that the list has without a usable spec only seem to be missing
+		isUnaffected := func(uid string) bool { return r.podList.unusable[uid].err == nil || running.IsStaticUID(uid) }
+		if uids := slices.DeleteFunc(sorted.Keys(evidence.Cgroups), isUnaffected); len(uids) > 0 {
+			specs.ListFault, specs.Disputed = "some of its specs are incomplete or too large", uids
+		}
+	}
+	return specs
+}
+
+// standInUID returns "namespace/name" for a static pod that has never started, and so has no UID yet.
+func standInUID(spec *inventory.Spec) string { return nameOf(spec).String() }
+
+func nameOf(spec *inventory.Spec) node.Pod {
+	return node.Pod{Namespace: spec.Namespace, Name: spec.Name}
 }
 
 // selectListedPods takes this node's pods from the file Options.Pods, if the user has given one. evidence says which pods the
@@ -69,8 +112,6 @@ func (r *reader) selectListedPods(evidence inventory.Evidence) {
 	for _, spec := range r.podList.specsOfNode(r.snap.Name, evidence.Known) {
 		r.facts.ListedPods = append(r.facts.ListedPods, *spec)
 	}
-	// specsDropped is set if the specs took too much memory, so that only the names of the pods were kept.
-	r.snap.Specs.NamesOnly = r.podList.specsDropped
 }
 
 // useListedNodeName gives the node the name that its listed pods agree on. kubectl knows the node by that name, which need
@@ -87,23 +128,16 @@ func (r *reader) useListedNodeName() {
 	}
 }
 
-// addListedSpecs adds this node's pods from the output of kubectl get pods to Snapshot.Specs and Snapshot.Pods. evidence says
-// which pods the node has now.
-func (r *reader) addListedSpecs(evidence inventory.Evidence) {
-	// For the output of ckpt collect, r.facts starts out with the stored list, if there is one.
-	if r.facts.ListedPods == nil {
-		return
-	}
-	listed := usableSpecs(r.facts.ListedPods)
-	r.snap.Specs.AddListed(listed, evidence)
-	if r.podList != nil && !r.snap.Specs.Listed { // pods that the list has without a usable spec only seem to be missing
-		isUnaffected := func(uid string) bool { return r.podList.unusable[uid].err == nil || running.IsStaticUID(uid) }
-		if uids := slices.DeleteFunc(sorted.Keys(evidence.Cgroups), isUnaffected); len(uids) > 0 {
-			r.snap.Specs.ListFault, r.snap.Specs.Disputed = "some of its specs are incomplete or too large", uids
+// addPodNames adds the names from the manifests and from the list of pods to Snapshot.Pods.
+func (r *reader) addPodNames(manifests []*inventory.Spec, evidence inventory.Evidence) {
+	for _, spec := range manifests {
+		if spec.UID == "" {
+			r.snap.Pods[standInUID(spec)] = nameOf(spec)
 		}
 	}
-	for _, spec := range listed {
-		r.snap.Pods[spec.UID] = node.Pod{Namespace: spec.Namespace, Name: spec.Name}
+	r.nameStaticPods(manifests, evidence)
+	for _, spec := range usableSpecs(r.facts.ListedPods) {
+		r.snap.Pods[spec.UID] = nameOf(spec)
 	}
 }
 
@@ -130,7 +164,7 @@ func (r *reader) nameStaticPods(manifests []*inventory.Spec, evidence inventory.
 			lacksContainer := slices.ContainsFunc(names, func(name string) bool { return spec.Container(name) == nil })
 			hasRunningPod := evidence.Cgroups[spec.UID] != nil
 			if !lacksContainer && !hasRunningPod {
-				matches = append(matches, node.Pod{Namespace: spec.Namespace, Name: spec.Name})
+				matches = append(matches, nameOf(spec))
 			}
 		}
 		if len(matches) == 1 {

@@ -49,14 +49,15 @@ type staticPodReader struct {
 	loggedPods map[string]node.Pod
 }
 
-// readStaticPods returns the static pods that the next kubelet will be given, sorted by name. evidence says which pods the
+// matchStaticPods returns the static pods that the next kubelet will be given, sorted by name. evidence says which pods the
 // node has now. Pods are matched to manifests by name, because the UID is a hash that depends on the kubelet's build. A pod
 // is left out if its UID cannot be determined.
 //
 // The result's field Dir says what it means if a running static pod is not in the list. With DirUnknown, the pod may still have a
 // manifest. With any other value, the pod has no manifest, and the next kubelet will stop it.
-func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inventory.StaticPods) {
-	manifests, dirState := r.readStaticManifests()
+func (r staticPodReader) matchStaticPods(
+	manifests manifestFiles, dirState inventory.ManifestDir, evidence inventory.Evidence,
+) (static inventory.StaticPods) {
 	uids, allIdentified := r.staticPodUIDs(evidence)
 	mayTrustDir := allIdentified && r.missingManifestStopsPod()
 	anyLeftOut := false

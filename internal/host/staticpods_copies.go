@@ -84,22 +84,31 @@ func (r staticPodReader) manifestToRun(pod node.Pod, copies []staticManifest) (m
 
 // arrivalOfBackup returns when winner, the file that the kubelet will run, appeared in the directory. It returns the zero time
 // unless winner is a backup that is new since the kubelet's last start. earlier are the pod's files whose names sort before winner.
-//
-// Tools such as sed -i.bak and cp -p leave the old modification time on a backup, so only the change time of its inode shows
-// that it is new.
 func (r staticPodReader) arrivalOfBackup(winner staticManifest, earlier []staticManifest) time.Time {
-	if !r.snap.Live || isNamedLikeManifest(winner.path) { // in a copy of a node, every inode is new
-		return time.Time{}
-	}
-	// A change time is also new after chmod, or after the files were moved out and back. The sign of that is an earlier file with a
-	// new change time and an old modification time.
+	// A change time is also new after chmod, or after the files were moved out and back. The sign of that is an earlier manifest with a
+	// new change time and an old modification time. An earlier backup shows nothing, because it may be new too.
 	isOnlyTouched := func(m staticManifest) bool {
-		info, err := r.files.stat(m.path)
-		return err == nil && isInstalledSinceStart(r.files, info) && !m.written.After(lastStart(r.files))
+		return isNamedLikeManifest(m.path) && !r.arrivalOf(m.path).IsZero() && !m.written.After(lastStart(r.files))
 	}
-	info, err := r.files.stat(winner.path)
-	if err != nil || !isInstalledSinceStart(r.files, info) || slices.ContainsFunc(earlier, isOnlyTouched) {
+	if isNamedLikeManifest(winner.path) || slices.ContainsFunc(earlier, isOnlyTouched) {
 		return time.Time{}
 	}
-	return input.ChangeTime(info)
+	return r.arrivalOf(winner.path)
+}
+
+// arrivalOf returns the latest time at which a file can have been put into its directory. It returns the zero time if the file was
+// already there at the kubelet's last start.
+//
+// Tools such as mv, sed -i.bak and cp -p leave the old modification time on a file, so only the change time of its inode shows
+// that it is new. chmod sets that time too, but does not change the directory.
+func (r staticPodReader) arrivalOf(file string) time.Time {
+	if !r.snap.Live { // in a copy of a node, every inode is new
+		return time.Time{}
+	}
+	info, err := r.files.stat(file)
+	dir, dirErr := r.files.stat(path.Dir(file))
+	if err != nil || dirErr != nil || !isInstalledSinceStart(r.files, info) || !isInstalledSinceStart(r.files, dir) {
+		return time.Time{}
+	}
+	return slices.MinFunc([]time.Time{input.ChangeTime(info), dir.ModTime()}, time.Time.Compare)
 }

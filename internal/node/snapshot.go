@@ -214,6 +214,9 @@ func WithKubeletStopped(s *Snapshot) *Snapshot {
 	if s.Running != nil {
 		after.Running = s.Running.WithoutKubelet()
 	}
+	if s.Specs.OnceStopped != nil {
+		after.Specs = *s.Specs.OnceStopped
+	}
 	after.Cache = new(startup.Cache)
 	return &after
 }

@@ -59,6 +59,24 @@ func TestOlderCPUFileThatNoOtherFileContradicts(t *testing.T) {
 	}
 }
 
+// From kubelet 1.33 on, allocated_pods_state shows that the kubelet has dropped a pod, however long its containers run on.
+func TestPodThatRunsOnAfterItsDeletionByForce(t *testing.T) {
+	n := newPodNode(t, podNeeds{pinned: true})
+	n.kubeletRuns = true
+	delete(n.Config, "memoryManagerPolicy")
+	delete(n.Config, "reservedMemory")
+	delete(n.Files, fakenode.MemoryFile)
+	n.removeDevicePlugin()
+	id, _ := runtimeIDs(dbUID)
+	n.Others["run/"+crioRecords+id+"/userdata/config.json"] = n.RuntimeRecord(dbUID, "app", "2-3", nil)
+	for _, file := range []string{fakenode.CPUFile, fakenode.AllocatedFile, fakenode.ActuatedFile} {
+		n.forgetDB(file)
+	}
+	node := strings.Join(n.write(false), " ")
+	says(t, "verify "+node, exitGood)
+	saysNot(t, "fix --dry-run "+node, "rebuild")
+}
+
 // On this real node, the kubelet lost its device file, and then recorded another device for a pod that waited for a resize.
 func TestPodThatWaitsForAResizeIsRecreatedWithTheUnlistedPods(t *testing.T) {
 	const trial = "../../../testdata/trials/210102-017-2"

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -94,6 +95,30 @@ const (
 	ansibleBackup = "api.yaml.4711.2027-01-08@11:32:33~"
 )
 
+// afterTool returns the root of a node whose kubelet has stopped, after a shell command has run among its manifests. The kubelet
+// started a minute after fakenode.LongAgo, and the pod half an hour after it.
+func afterTool(t *testing.T, backup, command string) (root string) {
+	n, root := withBackup(t, backup), t.TempDir()
+	n.Others[lastStart] = ""
+	for name, record := range n.Others {
+		n.Others[name] = withCreationTime(record, fakenode.LongAgo.Add(30*time.Minute))
+	}
+	n.Write(root)
+	setModTime(t, root+"/"+manifestDir, fakenode.LongAgo)
+	setModTime(t, root+"/"+lastStart, fakenode.LongAgo.Add(time.Minute))
+	runAmongManifests(t, root, command)
+	return root
+}
+
+func runAmongManifests(t *testing.T, root, command string) {
+	time.Sleep(30 * time.Millisecond) // the change time of an inode cannot be set, and its clock is coarse
+	tool := exec.Command("sh", "-c", command)
+	tool.Dir = root + "/" + manifestDir
+	if out, err := tool.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+}
+
 // These tools leave the old modification time on a backup. They run while the kubelet is down.
 func TestBackupWithAnOldTime(t *testing.T) {
 	const edit = "'s/image: app/image: new/' api.yaml"
@@ -106,7 +131,9 @@ func TestBackupWithAnOldTime(t *testing.T) {
 		{"api.bak", "cp -p api.yaml api.yaml.orig", exitBad},
 		{"api.bak", "cp -p api.yaml " + ansibleBackup + " && sed -i " + edit, exitBad},
 		{"api.bak", "mv api.bak api.yaml.bak", exitBad},
+		{"api.bak", "cp -p api.yaml api.yaml.bak && sed -i.orig " + edit, exitBad},
 		{"api.bak", "cp -p api.yaml api.old", exitGood},
+		{"api.bak", "mv api.yaml .. && mv ../api.yaml .", exitGood},
 		{"api.yaml.bak", "sed -i " + edit, exitGood},
 		{"api.yaml.bak", "chmod 600 api.yaml.bak", exitGood},
 		{"api.yaml.bak", "chmod 600 api* && touch .api.yaml.swp", exitGood},
@@ -114,20 +141,7 @@ func TestBackupWithAnOldTime(t *testing.T) {
 	} {
 		t.Run(c.command, func(t *testing.T) {
 			t.Parallel()
-			n, root := withBackup(t, c.backup), t.TempDir()
-			n.Others[lastStart] = ""
-			for name, record := range n.Others {
-				n.Others[name] = withCreationTime(record, fakenode.LongAgo.Add(time.Hour))
-			}
-			n.Write(root)
-			setModTime(t, root+"/"+manifestDir, fakenode.LongAgo)
-			setModTime(t, root+"/"+lastStart, fakenode.LongAgo.Add(time.Minute))
-			time.Sleep(30 * time.Millisecond) // the change time of an inode cannot be set, and its clock is coarse
-			tool := exec.Command("sh", "-c", c.command)
-			tool.Dir = root + "/" + manifestDir
-			if out, err := tool.CombinedOutput(); err != nil {
-				t.Fatalf("%v: %s", err, out)
-			}
+			root := afterTool(t, c.backup, c.command)
 			if c.want == exitBad {
 				saysAlsoOfArchive(t, root, exitBad, "restart default/api-")
 			} else {
@@ -135,6 +149,25 @@ func TestBackupWithAnOldTime(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The kubelet has replaced the pod since the backups arrived, so their later chmod changes nothing.
+func TestChmodOfBackupsThatAreOlderThanThePod(t *testing.T) {
+	root := afterTool(t, "api.bak", "cp -p api.yaml api.yaml.bak && sed -i.orig 's/image: app/image: new/' api.yaml")
+	for _, name := range []string{apiManifest, manifestDir} {
+		setModTime(t, root+"/"+name, fakenode.LongAgo.Add(20*time.Minute))
+	}
+	runAmongManifests(t, root, "chmod 600 *")
+	saysAlsoOfArchive(t, root, exitGood)
+}
+
+// In a copy of a node, the change times show only the order in which the files were copied.
+func TestBackupInACopyIsNotNew(t *testing.T) {
+	root := afterTool(t, "api.bak", "cp -p api.yaml api.yaml.orig")
+	if err := os.RemoveAll(root + "/proc/self"); err != nil {
+		t.Fatal(err)
+	}
+	says(t, "verify --root "+root, exitGood)
 }
 
 func TestNoteOnADatedBackup(t *testing.T) {

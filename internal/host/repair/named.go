@@ -253,7 +253,7 @@ func withChanges(snap *node.Snapshot, files []NamedFile) *node.Snapshot {
 			changed[path.Base(f.onNode)] = f.New
 		}
 	}
-	return node.WithFiles(snap, changed)
+	return afterWriting(snap, changed)
 }
 
 func (f *NamedFile) refuse(refusal *remedy.Refusal) {

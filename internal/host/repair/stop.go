@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 const (
@@ -23,6 +24,14 @@ func (j *Job) AwaitPods(ctx context.Context, pause func(snap *node.Snapshot, pod
 		j.Plan, err = j.planAgain(ctx)
 	}
 	return err
+}
+
+// afterWriting returns the node as a job will read it once it has written these files, for which it stops the kubelet.
+func afterWriting(snap *node.Snapshot, changed startup.Files) *node.Snapshot {
+	if len(changed) == 0 {
+		return snap
+	}
+	return node.WithKubeletStopped(node.WithFiles(snap, changed))
 }
 
 // withChangesAfterStop returns the plan that would replace p once the kubelet has stopped, so that the user agrees to that plan.

@@ -10,7 +10,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
-	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -116,7 +115,7 @@ func (r Request) withUndoForecast(ctx context.Context, chosen Plan, root string)
 			restored[filepath.Base(onNode)] = f.New
 		}
 	}
-	if after, err := assess.AtNextStart(node.WithFiles(v.own.snap, restored), v.own.options); err == nil {
+	if after, err := assess.AtNextStart(afterWriting(v.own.snap, restored), v.own.options); err == nil {
 		plan.setForecast(v, after)
 	}
 	return plan, nil

@@ -14,8 +14,12 @@ import (
 //
 // It takes the kubelet to be stopped. While a kubelet runs, ckpt excuses a mismatch between a file and a container as a pod
 // that is still starting. That would hide the effect of an edit.
+//
+// A running kubelet has applied each change of a manifest, so such a change is no risk. A caller that will really stop the kubelet
+// loses that evidence, and must pass the result of [node.WithKubeletStopped].
 func AtNextStart(snap *node.Snapshot, o Options) (*Result, error) {
 	stopped := node.WithKubeletStopped(snap)
+	stopped.Specs = snap.Specs
 	stopped.Kubelet.Outage = node.NoOutage
 	if stopped.Running != nil {
 		// ckpt also excuses mismatches shortly after a write. The risks of an edit must not depend on when it was made.

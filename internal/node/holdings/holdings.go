@@ -65,6 +65,16 @@ func (rec Recorded) Covers(uid string) bool {
 	return hasCPUEntry || (isAdmitted && !requestsWholeCPUs)
 }
 
+// Lacks reports whether the CPU or memory file has no entry at all for a Guaranteed pod, although its static policy would list the pod.
+func (rec Recorded) Lacks(pod running.Pod) bool {
+	if _, isAdmitted := rec.Allocated[pod.UID]; isAdmitted && rec.seemsPodLevel(pod.UID) { // its containers need no entries
+		return false
+	}
+	requestsWholeCPUs := slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Asked > 0 })
+	lacksCPUs := rec.hasStaticCPUPolicy() && requestsWholeCPUs && PodCPUs(rec.CPU, pod.UID).IsEmpty()
+	return lacksCPUs || (rec.hasStaticMemoryPolicy() && rec.Memory.Entries[pod.UID] == nil)
+}
+
 // PodCPUs returns all CPUs that the CPU state st assigns to a pod, either as a whole or to any of its containers.
 func PodCPUs(st *kubelet.CPUState, pod string) cpuset.CPUSet {
 	all := cpulist.Of(st.PodEntries[pod]) // the file's own check reports a bad list

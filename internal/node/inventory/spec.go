@@ -192,4 +192,7 @@ type Specs struct {
 	Disputed  []string
 	// NamesOnly is set if that list was too large for its specs to be kept.
 	NamesOnly bool
+	// OnceStopped are the specs that ckpt will read after the running kubelet has stopped. A changed manifest then counts as an
+	// edit that may be pending. OnceStopped is nil if no kubelet runs, and archives do not record it.
+	OnceStopped *Specs
 }

@@ -1,0 +1,258 @@
+package command
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+const (
+	successorUID = "ffffffffffffffffffffffffffffffff"
+	editImage    = "sed -i 's/image: app/image: new/' api.yaml"
+	addAccount   = "sed -i 's/spec: {/spec: {serviceAccountName: api, /' api.yaml" // kubelets refuse that from 1.34 on
+	isStopping   = "is probably stopping, because its manifest has changed; check again when it has stopped"
+	lacksAPI     = "has exclusive CPUs that cpu_manager_state does not list"
+)
+
+// startKubelet makes a kubelet listen on the written node, since a minute after fakenode.LongAgo.
+func startKubelet(t *testing.T, root string) {
+	setModTime(t, root+"/"+manifestDir, fakenode.LongAgo)
+	listenAt(t, root+"/"+lastStart)
+	setModTime(t, root+"/"+lastStart, fakenode.LongAgo.Add(time.Minute))
+}
+
+// withoutStaticPod returns a node whose static pod runs on CPU 4, although the CPU file lacks it. If a successor is given, the file
+// assigns that CPU to it.
+func withoutStaticPod(t *testing.T, release, successor string) *fakenode.Node {
+	n := pinnedControlPlane(t)
+	n.Release = release
+	cpus := &kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "0-1,4-15", Entries: map[string]map[string]string{fakenode.CachePod: {"app": "2-3"}}}
+	if successor != "" {
+		cpus.DefaultCPUSet, cpus.Entries[successor] = "0-1,5-15", map[string]string{"app": "4"}
+	}
+	n.Encode(fakenode.CPUFile, cpus)
+	if release >= "1.33" { // actuated_pods_state keeps a pod until it has stopped
+		recordRequests(n)
+		actuated, _, _ := kubelet.ReadAllocated(n.Files[fakenode.ActuatedFile])
+		pods := actuated.ByPod()
+		pods[apiServerUID] = pods[fakenode.CachePod]
+		n.Encode(fakenode.ActuatedFile, &kubelet.AllocatedState{Pods: pods})
+	}
+	return n
+}
+
+// afterChange returns the root of the node n, after a shell command has run among the manifests of its running kubelet.
+func afterChange(t *testing.T, n *fakenode.Node, command string) (root string) {
+	root = socketDir(t)
+	n.Write(root)
+	startKubelet(t, root)
+	runAmongManifests(t, root, command)
+	return root
+}
+
+func TestStaticPodThatIsStopping(t *testing.T) {
+	for name, c := range effort.FewOf(2, map[string]struct{ command, successor string }{
+		"edited":                              {editImage, successorUID},
+		"renamed":                             {"sed -i 's/name: api/name: web/' api.yaml", successorUID},
+		"edited, with a backup":               {"sed -i.bak 's/image: app/image: new/' api.yaml", successorUID},
+		"replaced by an old file":             {"cp -p api.yaml .. && mv ../api.yaml .", successorUID},
+		"with an accepted account":            {addAccount, successorUID},
+		"removed":                             {"rm api.yaml", ""},
+		"removed, beside an old invalid file": {"sed 's/metadata:/metadata;/' api.yaml >old.yaml && touch -r api.yaml old.yaml && rm api.yaml", ""},
+	}) {
+		for _, release := range []string{"1.31", "1.33"} {
+			t.Run(name+" on "+release, func(t *testing.T) {
+				t.Parallel()
+				n := withoutStaticPod(t, release, c.successor)
+				root := afterChange(t, n, c.command)
+				saysAlsoOfArchive(t, root, exitUndecided, "the static pod default/api-"+n.Name+" "+isStopping)
+				saysNot(t, "verify --root "+root, "ckpt fix")
+				says(t, "fix --yes --allow-loss --root "+root, exitUndecided, isStopping, "Nothing was changed")
+			})
+		}
+	}
+}
+
+func TestStaticPodThatIsNotStopping(t *testing.T) {
+	for name, c := range map[string]struct{ command, want string }{
+		"no change":          {"true", lacksAPI},
+		"a new mode":         {"chmod 600 api.yaml", lacksAPI},
+		"another manifest":   {"sed 's/name: api/name: db/' api.yaml >db.yaml", lacksAPI},
+		"an old edit":        {editImage + " && touch -d '11 minutes ago' api.yaml .", lacksAPI},
+		"an old removal":     {"rm api.yaml && touch -d '11 minutes ago' .", lacksAPI},
+		"a time in a year":   {"touch -d 'next year' api.yaml", lacksAPI},
+		"before the start":   {editImage + " && touch ../../../" + lastStart, lacksAPI},
+		"a typo":             {"sed -i 's/metadata:/metadata;/' api.yaml", "api.yaml is invalid"},
+		"a refused account":  {addAccount, "refers to no API object"},
+		"the file is absent": {editImage + " && rm ../../../var/lib/kubelet/" + fakenode.CPUFile, "cpu_manager_state is missing"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			root := afterChange(t, withoutStaticPod(t, "1.34", ""), c.command)
+			says(t, "verify --root "+root, exitBad, c.want)
+			saysNot(t, "verify --root "+root, isStopping)
+		})
+	}
+	t.Run("the pod is newer", func(t *testing.T) {
+		n := withoutStaticPod(t, "1.34", "")
+		for name, record := range n.Others {
+			n.Others[name] = withCreationTime(record, time.Now().Add(-2*time.Minute))
+		}
+		says(t, "verify --root "+afterChange(t, n, "touch -d '5 minutes ago' api.yaml"), exitBad, lacksAPI)
+	})
+	t.Run("the file lists the pod", func(t *testing.T) {
+		saysAlsoOfArchive(t, afterChange(t, pinnedControlPlane(t), "touch api.yaml"), exitGood)
+	})
+	t.Run("pod-level resources need no entry", func(t *testing.T) {
+		n := withoutStaticPod(t, "1.36", "")
+		actuated, _, _ := kubelet.ReadAllocated(n.Files[fakenode.ActuatedFile])
+		pods := actuated.ByPod()
+		api := pods[apiServerUID]
+		api.PodLevelResources = new(api.ContainerResources["app"])
+		pods[apiServerUID] = api
+		n.Encode(fakenode.AllocatedFile, &kubelet.AllocatedState{Pods: pods})
+		saysNot(t, "verify --root "+afterChange(t, n, "touch api.yaml"), isStopping)
+	})
+	t.Run("no kubelet runs", func(t *testing.T) {
+		says(t, "verify --root "+writeEdited(t, withoutStaticPod(t, "1.34", successorUID)), exitBad)
+	})
+}
+
+// A pod without whole CPUs has entries only in the memory file.
+func TestStoppingPodThatOnlyTheMemoryFileLacks(t *testing.T) {
+	n := withoutStaticPod(t, "1.34", "")
+	for name, record := range n.Others {
+		n.Others[name] = strings.Replace(record, `"shares":1024`, `"shares":512`, 1)
+	}
+	saysNot(t, "verify --root "+afterChange(t, n, editImage), isStopping)
+
+	usual := newFakeNode(t).Config
+	n.Config["memoryManagerPolicy"], n.Config["reservedMemory"] = usual["memoryManagerPolicy"], usual["reservedMemory"]
+	n.Hugepages = []int{0, 0}
+	n.Encode(fakenode.MemoryFile, idleMemory())
+	says(t, "verify --root "+afterChange(t, n, editImage), exitUndecided, isStopping)
+}
+
+// Neither the manifest nor the mirror pod may count beside the successor's entries, which leave no room for a second pod.
+func TestLargeStoppingPodCountsOnce(t *testing.T) {
+	n := withoutStaticPod(t, "1.34", "")
+	n.Encode(fakenode.CPUFile, &kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "0-1",
+		Entries: map[string]map[string]string{fakenode.CachePod: {"app": "2-3"}, successorUID: {"app": "4-15"}}})
+	addManifest(n, "api", 12)
+	n.Others["pods.json"] = `{"kind": "List", "items": [{"metadata": {"name": "api-` + n.Name + `", "namespace": "default",
+		"uid": "11111111-2222-4333-8444-555555555555", "annotations": {"kubernetes.io/config.mirror": "` + apiServerUID + `"}},
+		"spec": {"nodeName": "` + n.Name + `", "containers": [{"name": "app", "resources": {"limits": {"cpu": "12", "memory": "1Gi"}}}]},
+		"status": {"phase": "Running"}}]}`
+	root := afterChange(t, n, editImage)
+	flags, archive := " --root "+root+" --pods "+root+"/pods.json", t.TempDir()+"/node.tar.gz"
+	says(t, "collect "+archive+flags, exitGood)
+	for _, line := range []string{"verify --root " + root, "verify" + flags, "verify " + archive} {
+		says(t, line, exitUndecided, isStopping)
+		saysNot(t, line, "reject")
+	}
+}
+
+func TestStoppingPodHidesNoOtherFault(t *testing.T) {
+	n := withoutStaticPod(t, "1.34", successorUID)
+	n.Files[fakenode.AllocatedFile] = []byte{}
+	saysAlsoOfArchive(t, afterChange(t, n, editImage), exitBad, "allocated_pods_state is empty", isStopping)
+}
+
+func TestCheckWaitsForAStoppingPod(t *testing.T) {
+	n := withoutStaticPod(t, "1.34", "")
+	root := afterChange(t, n, "rm api.yaml")
+	setModTime(t, root+"/"+manifestDir, fakenode.LongAgo.Add(2*time.Minute))
+	podEnds := func() {
+		id := fmt.Sprintf("%x", sha256.Sum256([]byte(apiServerUID+"app")))
+		for _, dir := range []string{guaranteedSlice(apiServerUID), "run/" + crioRecords + id, "var/lib/kubelet/pods/" + apiServerUID} {
+			if err := os.RemoveAll(root + "/" + dir); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+	if code, said, waited := verifyDuring(t, 1200*time.Millisecond, podEnds, []string{"--root", root}); code != exitGood || waited == 0 {
+		t.Errorf("exit code %d after %v, want 0 after a wait:\n%s", code, waited, said)
+	}
+}
+
+// touchedUnderSystemd writes a node to the directory host, and touches a manifest while systemd runs the node's kubelet.
+func touchedUnderSystemd(t *testing.T, n *fakenode.Node) {
+	serviceNode(t, "active running", func(usual *fakenode.Node) { *usual = *n })
+	touchUnderKubelet(t)
+}
+
+// touchUnderKubelet starts a kubelet on the node in the directory host, which ends when its unit stops. It then touches a manifest.
+func touchUnderKubelet(t *testing.T) {
+	startKubelet(t, "host")
+	// Nothing listens at a regular file, which keeps the time of the last start.
+	putScript(t, "on-stop", "touch -r host/"+lastStart+" last && mv last host/"+lastStart)
+	putScript(t, "on-start", "rm -r host/"+path.Dir(lastStart)) // so that fix does not wait for a new socket
+	runAmongManifests(t, "host", "touch api.yaml")
+}
+
+// Once the kubelet is down, nothing shows that it has read the manifest. fix would then find a new risk, and give up.
+func TestFixForeseesAChangedManifest(t *testing.T) {
+	for name, c := range effort.FewOf(2, map[string]struct {
+		damage     func(*fakenode.Node)
+		args, want string
+	}{
+		"rebuild":            {func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = []byte{} }, "", "would no longer be safe once it is stopped"},
+		"rebuild of a file":  {func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = []byte{} }, namedCPUFile, "would no longer be safe once it is stopped"},
+		"restoration":        {func(n *fakenode.Node) { addBrace(n, fakenode.CPUFile) }, "", "would no longer be safe once it is stopped"},
+		"restoring one file": {func(n *fakenode.Node) { addBrace(n, fakenode.CPUFile) }, namedCPUFile, "may be restarted"},
+	}) {
+		t.Run(name, func(t *testing.T) {
+			n := pinnedControlPlane(t)
+			recordRequests(n)
+			c.damage(n)
+			touchedUnderSystemd(t, n)
+			says(t, "fix --yes --root host "+c.args, exitBad, "nothing was changed: the kubelet is running", c.want)
+			wantVerbs(t, "")
+		})
+	}
+}
+
+func TestUndoForeseesAChangedManifest(t *testing.T) {
+	n := pinnedControlPlane(t)
+	recordRequests(n)
+	n.Files[fakenode.CPUFile] = regexp.MustCompile(`hecksum":\d+`).ReplaceAll(n.Files[fakenode.CPUFile], []byte(`hecksum":0`))
+	serviceNode(t, "inactive dead", func(usual *fakenode.Node) { *usual = *n })
+	says(t, "fix --yes --reseal --root host "+namedCPUFile, exitGood)
+	fakeUnit(t, "active running")
+	touchUnderKubelet(t)
+	says(t, "fix --undo --yes --allow-loss --root host", exitGood, "may be restarted", "restarted the kubelet")
+	wantVerbs(t, "stop start")
+}
+
+func TestChangedManifestIsNoRiskWithoutAStop(t *testing.T) {
+	n := pinnedControlPlane(t)
+	recordRequests(n)
+	touchedUnderSystemd(t, n)
+	for _, args := range []string{"", namedCPUFile, "--undo"} {
+		says(t, "fix --yes --root host "+args, exitGood)
+		saysNot(t, "fix --yes -o json --root host "+args, "restarted")
+	}
+}
+
+func TestFixBesideAChangedManifestOfASharedPod(t *testing.T) {
+	for _, args := range effort.Few(1, []string{"", namedCPUFile}) {
+		t.Run(args, func(t *testing.T) {
+			n := controlPlaneOf(t, "1.34")
+			editManifest(n, "limits", "requests")
+			n.Encode(fakenode.CPUFile, &kubelet.CPUState{PolicyName: "none"})
+			addBrace(n, fakenode.CPUFile)
+			touchedUnderSystemd(t, n)
+			saysNot(t, "fix --yes --root host "+args, "no longer")
+			wantVerbs(t, "stop start")
+		})
+	}
+}
