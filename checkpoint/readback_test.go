@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"net"
 	"strconv"
 	"strings"
 	"sync"
@@ -59,6 +60,8 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 		clock     = " (a time keeps its clock reading and its zone; call UTC)"
 		notUTF8   = " (JSON replaces bytes that are not UTF-8; store a []byte)"
 		rawJSON   = " (raw JSON is compacted and escaped; store a string)"
+		nullJSON  = " (a nil json.RawMessage comes back as null; set it to null before you compute the checksum)"
+		shortIP   = " (an IPv4 address of 4 bytes comes back with 16; call To16)"
 		omitted   = " (an empty map or slice comes back as nil; remove omitempty)"
 		otherType = " (a value in an interface can come back with another type; use a concrete type)"
 		notStored = " (JSON does not store such a field; leave it out of the checksum)"
@@ -82,6 +85,11 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 		First *int
 		All   []*int
 	}
+	type addresses struct {
+		V4, V6, None net.IP
+		Pending      []string
+	}
+	_, network, _ := net.ParseCIDR("10.1.0.0/24")
 	shared := new(int)
 	now := time.Now()
 	tests := map[string]struct {
@@ -107,6 +115,19 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 		"nil map with v2":    {withV2Of(devices{Rows: []omitting{{[]string{"a"}}}}), "value.reset.Value.ByClaim" + madeEmpty},
 		"nil entry with v2":  {withV2Of(map[string][]string{"a": nil}), "value.reset.Value[*]" + madeEmpty},
 		"better than empty":  {mergedOf(devices{ByClaim: map[string][]string{}, Name: "\xff", Rows: []omitting{}}), "value.Value.Name" + notUTF8},
+		"nil raw JSON":       {resetOf(json.RawMessage(nil)), "value.Value" + nullJSON},
+		"nil raw JSON, v2":   {withV2Of(map[string]json.RawMessage{"a": nil}), "value.reset.Value[*]" + nullJSON},
+		"short address":      {resetOf(addresses{V4: network.IP, V6: net.IPv6loopback}), "value.Value.V4" + shortIP},
+		"network":            {resetOf([]*net.IPNet{network}), "value.Value[*].IP" + shortIP},
+		"address or empty": {
+			withV2Of(addresses{V4: network.IP.To16()}), "value.reset.Value.Pending" + madeEmpty + " or value.reset.Value.V4" + shortIP,
+		},
+		"address or clock": {
+			resetOf(struct {
+				At time.Time
+				IP net.IP
+			}{now.UTC(), network.IP}), "value.Value.At" + clock + " or value.Value.IP" + shortIP,
+		},
 		"empty or omitted": {
 			withV2Of(devices{}), "value.reset.Value.ByClaim" + madeEmpty + " or value.reset.Value.Rows" + omitted,
 		},
@@ -137,6 +158,8 @@ func TestCreateWritesReadable(t *testing.T) {
 	busy := entries{Map: map[string]omitting{"a": {[]string{"gpu-0"}}}}
 	tests := map[string]struct{ value, reader checkpoint.Checkpoint }{
 		"UTC":                   {loggingOf(time.Now().UTC()), loggingOf(time.Time{})},
+		"long address":          {loggingOf(net.IPv4(10, 1, 0, 0).To4().To16()), loggingOf(net.IP(nil))},
+		"null":                  {loggingOf(json.RawMessage("null")), loggingOf(json.RawMessage(nil))},
 		"constructor, idle":     {loggingOf(idle()), loggingOf(idle())},
 		"constructor, busy":     {loggingOf(busy), loggingOf(idle())},
 		"no constructor, idle":  {loggingOf(entries{}), loggingOf(entries{})},
@@ -160,6 +183,28 @@ func TestCreateWritesReadable(t *testing.T) {
 				t.Fatalf("%s: VerifyChecksum has seen %d mismatches", name, calls.mismatches)
 			}
 		}
+	}
+}
+
+// encoding/json/v2 writes the entries of a map in another order each time.
+func TestCreateChecksUnsortedMaps(t *testing.T) {
+	type claims struct {
+		Prepared map[string]int
+		Pending  []string
+		Failed   []string `json:",omitempty"`
+	}
+	prepared := map[string]int{}
+	for i := range 20 {
+		prepared[strconv.Itoa(i)] = i
+	}
+	for range 20 {
+		store := newMemStore()
+		m := checkpoint.NewManager(store)
+		must(t, m.CreateCheckpoint("key", withV2Of(claims{Prepared: prepared, Pending: []string{}})))
+		if m.CreateCheckpoint("key", withV2Of(claims{Prepared: prepared})) == nil {
+			t.Fatal("a nil slice was accepted")
+		}
+		must(t, m.GetCheckpoint("key", withV2Of(claims{})))
 	}
 }
 

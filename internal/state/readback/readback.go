@@ -7,6 +7,7 @@ package readback
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"reflect"
 	"slices"
@@ -141,9 +142,19 @@ func combinations(made []bool, open []int) (all [][]bool) {
 	return all
 }
 
+// encodesTo reports whether value is encoded as data. It ignores the order of JSON members, because encoding/json/v2 does not sort
+// the keys of maps.
 func encodesTo(value Checkpoint, data []byte) bool {
 	again, err := value.MarshalCheckpoint()
-	return err == nil && bytes.Equal(again, data)
+	if err != nil || len(again) != len(data) {
+		return false
+	}
+	if bytes.Equal(again, data) {
+		return true
+	}
+	got, gotErr := jsontext.AppendFormat(nil, again, jsontext.ReorderRawObjects(true), jsontext.PreserveRawStrings(true))
+	want, wantErr := jsontext.AppendFormat(nil, data, jsontext.ReorderRawObjects(true), jsontext.PreserveRawStrings(true))
+	return gotErr == nil && wantErr == nil && bytes.Equal(got, want)
 }
 
 // isRepeatable reports whether value gives the same bytes twice. It does not if MarshalCheckpoint adds the time or counts the writes.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/netip"
 	"reflect"
 	"slices"
 	"strings"
@@ -21,6 +22,8 @@ const (
 	localTime   reason = "a Kubernetes time comes back rounded and in the local zone; store a string"
 	notation    reason = "a quantity can come back in another notation; store a string"
 	rawJSON     reason = "raw JSON is compacted and escaped; store a string"
+	nullJSON    reason = "a nil json.RawMessage comes back as null; set it to null before you compute the checksum"
+	shortIP     reason = "an IPv4 address of 4 bytes comes back with 16; call To16"
 	inInterface reason = "a value in an interface can come back with another type; use a concrete type"
 	notStored   reason = "JSON does not store such a field; leave it out of the checksum"
 	omitted     reason = "an empty map or slice comes back as nil; remove omitempty"
@@ -43,12 +46,15 @@ func refusal(decoded Checkpoint) error {
 	const named = 5
 	suspects := suspectsIn(decoded)
 	// Most nil or empty maps and slices have not changed, so they are named only if there is no better suspect.
+	// An IPv4 address is no better, because most have had 16 bytes all along.
 	better := maps.Clone(suspects)
 	delete(better, omitted)
 	delete(better, madeEmpty)
+	delete(better, shortIP)
 	hidesOmitted := len(better) > 0 && suspects[omitted] != nil
 	if len(better) > 0 {
-		suspects = better
+		delete(suspects, omitted)
+		delete(suspects, madeEmpty)
 	}
 	var causes []string
 	for why, set := range suspects {
@@ -84,6 +90,12 @@ func suspectsIn(decoded Checkpoint) map[reason]map[string]bool {
 	var walk func(path string, v reflect.Value)
 	walk = func(path string, v reflect.Value) {
 		switch t, kind := v.Type(), v.Kind(); {
+		case t == reflect.TypeFor[json.RawMessage]() && string(v.Bytes()) == "null":
+			add(nullJSON, path)
+		case fullName(t) == "net.IP": // importing package net would link its resolver into every program
+			if address, _ := netip.AddrFromSlice(v.Bytes()); address.Is4In6() {
+				add(shortIP, path)
+			}
 		case reasonsByType[fullName(t)] != "":
 			if !v.IsZero() {
 				add(reasonsByType[fullName(t)], path)
