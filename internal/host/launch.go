@@ -115,7 +115,11 @@ func (r *reader) findLaunch() launch.Result {
 	if r.opts.Root == "" && r.opts.Archive == nil {
 		hostname, _ = os.Hostname()
 	}
-	found := launch.Find(host, hostname)
+	var stoppedService string
+	if before := r.opts.beforeStop; before != nil {
+		stoppedService = before.Service
+	}
+	found := launch.Find(host, hostname, stoppedService)
 	if file := config.NewLine(found.Args.Strings()).Kubeconfig; path.IsAbs(file) && host.Exists(file) {
 		found.Kubeconfig = file
 	}

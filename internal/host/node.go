@@ -67,6 +67,9 @@ type Options struct {
 	// Whole is set.
 	Only  kubelet.Kind
 	Whole bool
+
+	// beforeStop is the node as it was read before the caller stopped its kubelet, or nil. See [AfterStop].
+	beforeStop *node.Snapshot
 }
 
 // Read returns the snapshot of the node at opts. A part of the node that cannot be read is not an error. It is recorded as
@@ -161,9 +164,11 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.snap.Input.Only = r.opts.Only
 	// A simulation of the whole kubelet only warns about unknown configuration fields, as a real kubelet does.
 	r.snap.Input.Lenient = r.opts.Only == ""
+	r.opts.beforeStop, _ = ctx.Value(beforeStopKey{}).(*node.Snapshot)
 	line := r.readLaunch()
 	r.snap.Input.Previous = r.snap.Kubelet.Minor()
 	r.snap.HostDir = r.hostDir()
+	r.recallKubelet()
 	// Live and SOS are independent: an sos report that includes /proc/self gets both, although it is a copy. Code that must
 	// rule out such a report has to test SOS too.
 	r.snap.Live = exists(r.files.root, "/proc/self")
@@ -193,6 +198,10 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.readAcceptedLosses()
 	r.readResealed()
 	r.snap.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, func() (found startup.PluginSockets) {
+		if before := r.opts.beforeStop; before != nil {
+			r.snap.PluginSocket, r.snap.SilentSockets = before.PluginSocket, before.SilentSockets
+			return before.PluginSockets
+		}
 		found, r.snap.PluginSocket, r.snap.SilentSockets = pluginFinder{r.snap, r.files}.findSockets(ctx)
 		return found
 	})

@@ -92,7 +92,8 @@ func (ch crossChecker) checkVendorPolicies() {
 // The upstream kubelet would refuse that file, but the running one has probably written it. That doubt does not apply if the checksum
 // shows how the file was damaged.
 func (ch crossChecker) checkVendorFields(ctx context.Context) {
-	startsAgain := ch.snap.Kubelet.Running && !ch.snap.Since.Binary // the next start is that of the same binary
+	hasRun := ch.snap.Kubelet.Running || ch.opts.beforeStop != nil
+	startsAgain := hasRun && !ch.snap.Since.Binary // the next start is that of the same binary
 	if !startsAgain || ch.opts.isReleaseNamed() {
 		return
 	}

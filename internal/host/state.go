@@ -137,7 +137,7 @@ func (r *reader) readCPUStateBackups() startup.Files {
 // memory or devices. There are none while a kubelet runs, because the losses have then already happened.
 func (r *reader) readAcceptedLosses() {
 	r.snap.Accepted = recordOrReplay(r, &r.facts.Accepted, func() map[string][]startup.Holder {
-		if r.snap.Kubelet.Running {
+		if r.snap.Kubelet.Running || r.opts.beforeStop != nil {
 			return nil
 		}
 		return r.lossesInFixLog()

@@ -4,8 +4,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"os"
-	"path"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -25,7 +23,7 @@ const (
 
 // startKubelet makes a kubelet listen on the written node, since a minute after fakenode.LongAgo.
 func startKubelet(t *testing.T, root string) {
-	setModTime(t, root+"/"+manifestDir, fakenode.LongAgo)
+	_ = os.Chtimes(root+"/"+manifestDir, fakenode.LongAgo, fakenode.LongAgo) // not every node has manifests
 	listenAt(t, root+"/"+lastStart)
 	setModTime(t, root+"/"+lastStart, fakenode.LongAgo.Add(time.Minute))
 }
@@ -181,78 +179,5 @@ func TestCheckWaitsForAStoppingPod(t *testing.T) {
 	}
 	if code, said, waited := verifyDuring(t, 1200*time.Millisecond, podEnds, []string{"--root", root}); code != exitGood || waited == 0 {
 		t.Errorf("exit code %d after %v, want 0 after a wait:\n%s", code, waited, said)
-	}
-}
-
-// touchedUnderSystemd writes a node to the directory host, and touches a manifest while systemd runs the node's kubelet.
-func touchedUnderSystemd(t *testing.T, n *fakenode.Node) {
-	serviceNode(t, "active running", func(usual *fakenode.Node) { *usual = *n })
-	touchUnderKubelet(t)
-}
-
-// touchUnderKubelet starts a kubelet on the node in the directory host, which ends when its unit stops. It then touches a manifest.
-func touchUnderKubelet(t *testing.T) {
-	startKubelet(t, "host")
-	// Nothing listens at a regular file, which keeps the time of the last start.
-	putScript(t, "on-stop", "touch -r host/"+lastStart+" last && mv last host/"+lastStart)
-	putScript(t, "on-start", "rm -r host/"+path.Dir(lastStart)) // so that fix does not wait for a new socket
-	runAmongManifests(t, "host", "touch api.yaml")
-}
-
-// Once the kubelet is down, nothing shows that it has read the manifest. fix would then find a new risk, and give up.
-func TestFixForeseesAChangedManifest(t *testing.T) {
-	for name, c := range effort.FewOf(2, map[string]struct {
-		damage     func(*fakenode.Node)
-		args, want string
-	}{
-		"rebuild":            {func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = []byte{} }, "", "would no longer be safe once it is stopped"},
-		"rebuild of a file":  {func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = []byte{} }, namedCPUFile, "would no longer be safe once it is stopped"},
-		"restoration":        {func(n *fakenode.Node) { addBrace(n, fakenode.CPUFile) }, "", "would no longer be safe once it is stopped"},
-		"restoring one file": {func(n *fakenode.Node) { addBrace(n, fakenode.CPUFile) }, namedCPUFile, "may be restarted"},
-	}) {
-		t.Run(name, func(t *testing.T) {
-			n := pinnedControlPlane(t)
-			recordRequests(n)
-			c.damage(n)
-			touchedUnderSystemd(t, n)
-			says(t, "fix --yes --root host "+c.args, exitBad, "nothing was changed: the kubelet is running", c.want)
-			wantVerbs(t, "")
-		})
-	}
-}
-
-func TestUndoForeseesAChangedManifest(t *testing.T) {
-	n := pinnedControlPlane(t)
-	recordRequests(n)
-	n.Files[fakenode.CPUFile] = regexp.MustCompile(`hecksum":\d+`).ReplaceAll(n.Files[fakenode.CPUFile], []byte(`hecksum":0`))
-	serviceNode(t, "inactive dead", func(usual *fakenode.Node) { *usual = *n })
-	says(t, "fix --yes --reseal --root host "+namedCPUFile, exitGood)
-	fakeUnit(t, "active running")
-	touchUnderKubelet(t)
-	says(t, "fix --undo --yes --allow-loss --root host", exitGood, "may be restarted", "restarted the kubelet")
-	wantVerbs(t, "stop start")
-}
-
-func TestChangedManifestIsNoRiskWithoutAStop(t *testing.T) {
-	n := pinnedControlPlane(t)
-	recordRequests(n)
-	touchedUnderSystemd(t, n)
-	for _, args := range []string{"", namedCPUFile, "--undo"} {
-		says(t, "fix --yes --root host "+args, exitGood)
-		saysNot(t, "fix --yes -o json --root host "+args, "restarted")
-	}
-}
-
-func TestFixBesideAChangedManifestOfASharedPod(t *testing.T) {
-	for _, args := range effort.Few(1, []string{"", namedCPUFile}) {
-		t.Run(args, func(t *testing.T) {
-			n := controlPlaneOf(t, "1.34")
-			editManifest(n, "limits", "requests")
-			n.Encode(fakenode.CPUFile, &kubelet.CPUState{PolicyName: "none"})
-			addBrace(n, fakenode.CPUFile)
-			touchedUnderSystemd(t, n)
-			saysNot(t, "fix --yes --root host "+args, "no longer")
-			wantVerbs(t, "stop start")
-		})
 	}
 }

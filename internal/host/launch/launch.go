@@ -80,6 +80,8 @@ type launch struct {
 	host Host
 	// partialCopy is set for a copy without /proc, where a missing file may have been left out.
 	partialCopy bool
+	// stoppedService is the service whose kubelet the caller has just stopped, or "".
+	stoppedService string
 
 	env                map[string]word // the systemd service's environment variables
 	workDir            string          // the directory against which relative paths are resolved; "" is "/"
@@ -99,9 +101,10 @@ type launch struct {
 // evidence is a service that starts the kubelet, and the next best is a running kubelet process. If the node has neither,
 // Find presumes that kubeadm has set it up. What cannot be worked out is listed in the result's Gaps.
 //
-// hostname is the kernel's name for the node. If it is "", Find reads the name from the node's files.
-func Find(h Host, hostname string) Result {
-	base := launch{host: h, partialCopy: !h.Exists("/proc/self")}
+// hostname is the kernel's name for the node. If it is "", Find reads the name from the node's files. stoppedService is the service
+// whose kubelet the caller has just stopped, or "". It is preferred like a running service.
+func Find(h Host, hostname, stoppedService string) Result {
+	base := launch{host: h, partialCopy: !h.Exists("/proc/self"), stoppedService: stoppedService}
 	base.Hostname = cmp.Or(hostname, readHostname(h))
 	running := findKubeletProcesses(h)
 	l, kubeletProcess := base.chooseService(running)

@@ -67,7 +67,7 @@ func FuzzFind(f *testing.F) {
 	f.Add("k0s worker --kubelet-extra-args=--root-dir", "\x00v1.33.1+k0s\x00")
 	f.Add("snap run k8s.kubelet", "--a=$SNAP\n--b=`c`")
 	f.Fuzz(func(t *testing.T, unit, text string) {
-		r := Find(uniform{unit, text}, "" /* hostname */)
+		r := Find(uniform{unit, text}, "" /* hostname */, "" /* stoppedService */)
 		if (r.Version == "") != r.Gaps.Has(gap.Release) || r.Dir == "" {
 			t.Errorf("version %q, directory %q, gaps %v", r.Version, r.Dir, r.Gaps)
 		}

@@ -117,7 +117,7 @@ func (l launch) systemdServices(units *systemd.Units, running []process, wanted 
 			c.Service, c.ManualStop = "", manualStop
 		}
 		switch {
-		case hasKubeletProcess:
+		case hasKubeletProcess, name == l.stoppedService:
 			c.rank = active
 		case c.Mask != "":
 			c.rank = masked

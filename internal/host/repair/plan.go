@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
@@ -83,6 +84,8 @@ type Plan struct {
 	onceStopped func(context.Context) (Plan, error)
 	// kubeletRuns is set if a kubelet was running when the plan was made.
 	kubeletRuns bool
+	// beforeStop is the whole node as it was read while a kubelet ran. It is nil if none ran.
+	beforeStop *node.Snapshot
 	// unsettled is set if the kubelet may be in the middle of admitting or removing a pod.
 	unsettled bool
 	// recovery are the steps that ckpt verify advises for the installed kubelet and the current files.

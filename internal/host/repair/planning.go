@@ -130,6 +130,9 @@ func (p *Plan) setForecast(v views, after *assess.Result) {
 	p.Risks = after.Risks()
 	p.Awaits = v.changes
 	p.kubeletRuns = v.own.snap.Kubelet.Running
+	if p.kubeletRuns {
+		p.beforeStop = v.own.snap
+	}
 	p.ownFlags, p.releaseFlag = v.own.options.Flags, after.KeptReleaseFlag()
 	p.Live = snap.Running.HasRunningPods()
 	p.NoRuntime = snap.Gaps.Has(gap.Runtime)

@@ -31,6 +31,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 )
 
@@ -322,6 +323,9 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 // The new plan may differ from the one that the user agreed to. It is still accepted if it is harmless and for the same directory,
 // and j.Applied.Replanned is then set. Otherwise refreshPlan returns ErrChanged.
 func (j *Job) refreshPlan(ctx context.Context) error {
+	if j.Steps.Stop {
+		ctx = host.AfterStop(ctx, j.Plan.beforeStop)
+	}
 	newPlan, err := j.replanGuarded(ctx, j.planAgain)
 	if err != nil {
 		return fmt.Errorf("%w\nnothing was written", err)

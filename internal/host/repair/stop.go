@@ -44,7 +44,7 @@ func (p *Plan) withChangesAfterStop(ctx context.Context) Plan {
 	if err != nil || !p.mayGiveWayTo(stopped) || p.isSameAs(stopped) {
 		return *p
 	}
-	stopped.onceStopped, stopped.unsettled = p.onceStopped, p.unsettled
+	stopped.onceStopped, stopped.unsettled, stopped.beforeStop = p.onceStopped, p.unsettled, p.beforeStop
 	return stopped
 }
 
