@@ -60,8 +60,8 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 		clock     = " (a time keeps its clock reading and its zone; call UTC)"
 		notUTF8   = " (JSON replaces bytes that are not UTF-8; store a []byte)"
 		rawJSON   = " (raw JSON is compacted and escaped; store a string)"
-		nullJSON  = " (a nil json.RawMessage comes back as null; set it to null before you compute the checksum)"
-		shortIP   = " (an IPv4 address of 4 bytes comes back with 16; call To16)"
+		nullJSON  = " (a nil json.RawMessage comes back as the text null; store that text, or add omitzero)"
+		shortIP   = " (an IPv4 address of 4 bytes comes back as 16 bytes; store the result of To16)"
 		omitted   = " (an empty map or slice comes back as nil; remove omitempty)"
 		otherType = " (a value in an interface can come back with another type; use a concrete type)"
 		notStored = " (JSON does not store such a field; leave it out of the checksum)"
@@ -121,6 +121,12 @@ func TestCreateRefusesUnreadable(t *testing.T) {
 		"network":            {resetOf([]*net.IPNet{network}), "value.Value[*].IP" + shortIP},
 		"address or empty": {
 			withV2Of(addresses{V4: network.IP.To16()}), "value.reset.Value.Pending" + madeEmpty + " or value.reset.Value.V4" + shortIP,
+		},
+		"null or empty": {
+			withV2Of(struct {
+				Raw     json.RawMessage
+				Pending []string
+			}{Raw: json.RawMessage("null")}), "value.reset.Value.Pending" + madeEmpty + " or value.reset.Value.Raw" + nullJSON,
 		},
 		"address or clock": {
 			resetOf(struct {

@@ -45,8 +45,8 @@
 //   - A resource.Quantity can be decoded in another notation: 0.5 comes back as 500m. Store a string.
 //   - JSON replaces the bytes of a string that are not UTF-8. Store a []byte.
 //   - Raw JSON loses its spaces, and characters such as & are escaped. Store a string.
-//   - A nil json.RawMessage comes back as null. Set it to null before you compute the checksum.
-//   - An IPv4 net.IP of 4 bytes, as from net.ParseCIDR, comes back with 16. Call its To16 method before you store it.
+//   - A nil json.RawMessage comes back as the four bytes "null". Store those bytes, or add the tag omitzero.
+//   - A net.IP of 4 bytes, such as an IPv4 address from net.ParseCIDR, comes back as 16 bytes. Store the result of its To16 method.
 //   - An empty map or slice with the tag omitempty comes back as nil, unless the reader has made it before decoding. Remove
 //     the tag.
 //   - With encoding/json/v2, a nil map or slice comes back empty. Initialize it before you compute the checksum.
@@ -55,8 +55,8 @@
 //   - Some repeated addresses are printed as "<shown>", so a value must not have shared pointers.
 //   - Marshalling a protobuf message fills its hidden fields. Store the marshalled bytes instead of the message.
 //
-// encoding/json/v2 does not sort the keys of maps. If you compute a checksum of its bytes, pass its option Deterministic. Otherwise
-// the same value gives other bytes when the checksum is verified.
+// encoding/json/v2 does not sort the keys of maps. If your checksum covers the encoded bytes, pass the option Deterministic to Marshal.
+// Otherwise verification fails at random, and the manager may still write the file.
 //
 // # The check of the checkpoint manager
 //
@@ -75,8 +75,8 @@
 //     constructor may have made that map, so the check cannot tell whether the file is readable.
 //   - There are too many combinations: more than ten maps and slices are empty, or fewer in a large file. A decoder that starts from
 //     a zero value avoids most combinations.
-//   - A map or slice is empty, and MarshalCheckpoint either gives other bytes on each call, or does not compute the checksum. Another
-//     order of JSON members does not count as other bytes.
+//   - A map or slice is empty, and MarshalCheckpoint either does not compute the checksum, or gives other bytes on each call. A
+//     different order of JSON members is ignored.
 //   - Decoding or verifying panics, or fails with an error that is not [ErrCorruptCheckpoint].
 //   - A method blocks, for example on a global lock that the caller holds. That write waits a second or more, and the process never
 //     checks the type again.

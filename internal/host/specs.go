@@ -55,7 +55,6 @@ func (r *reader) readStaticPods(evidence inventory.Evidence) (onceStopped *inven
 		}
 		later := staticPodReader{node.WithKubeletStopped(r.snap), r.files, r.loggedPods}
 		onceStopped = new(later.matchStaticPods(manifests, dirState, evidence))
-		onceStopped.Unread = nil // the running kubelet has read every edit
 		if r.knowsLastStart() && r.snap.Running.HasRunningPods() {
 			stopping = now.findStoppingPods(manifests, dirState, static.Invalid)
 		}

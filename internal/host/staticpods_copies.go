@@ -74,10 +74,8 @@ func (r staticPodReader) manifestToRun(pod node.Pod, copies []staticManifest) (m
 			changed = refused.written
 		}
 	}
-	if mayHaveNewFile {
-		if arrived := r.arrivalOfBackup(copies[chosen], copies[:chosen]); arrived.After(changed) {
-			changed = arrived
-		}
+	if arrived := r.arrivalOfBackup(copies[chosen], copies[:chosen]); arrived.After(changed) {
+		changed = arrived
 	}
 	return copies[chosen], changed
 }

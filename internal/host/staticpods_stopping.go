@@ -73,10 +73,12 @@ func (r *reader) recordStoppingPods(stopping map[string]node.Pod) {
 	}
 	names = sorted.Unique(names)
 	// The step is part of the reason, because an archive stores only that.
-	why := words.Plural(len(names), "the static pod %s is probably stopping, because its manifest has changed; check again when it has stopped",
-		"the static pods %s are probably stopping, because their manifests have changed; check again when they have stopped")
-	r.facts.Pods = running.Observation{Busy: true, Incomplete: fmt.Sprintf(why, words.And(names...)), Transient: true}
+	why := words.Plural(len(names),
+		"the static pod %s is probably stopping, because its manifest was changed or removed; check again when the pod has stopped",
+		"the static pods %s are probably stopping, because their manifests were changed or removed; check again when the pods have stopped")
+	r.facts.Pods = running.Observation{Incomplete: fmt.Sprintf(why, words.And(names...)), Transient: true}
 	r.useObservation(r.facts.Pods)
+	r.snap.StaticPodIsStopping = true
 
 	// The state files already list a pod's successor under a UID of its own, so a manifest or a mirror pod would count it twice. The
 	// successor may have another name, so no manifest is used.

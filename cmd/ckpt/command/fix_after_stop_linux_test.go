@@ -21,6 +21,7 @@ func underSystemd(t *testing.T, n *fakenode.Node) {
 // runKubeletInUnit starts a kubelet on the node in the directory host. That kubelet ends when its unit stops.
 func runKubeletInUnit(t *testing.T) {
 	startKubelet(t, "host")
+	_ = os.Symlink("/usr/bin/kubelet", "host/proc/7/exe") // only a node from withProcess has that directory
 	// Nothing listens at a regular file, which keeps the time of the last start.
 	putScript(t, "on-stop", "touch -r host/"+lastStart+" last && mv last host/"+lastStart+" && rm -rf host/proc/7")
 	putScript(t, "on-start", "rm -r host/"+path.Dir(lastStart)) // so that fix does not wait for a new socket
@@ -92,7 +93,6 @@ func TestFixBesideAChangedManifestOfASharedPod(t *testing.T) {
 
 // Only a running kubelet shows that these settings and files are right for it.
 func TestFixRemembersTheKubeletsProcess(t *testing.T) {
-	const flags = " --config=/var/lib/kubelet/config.yaml"
 	for name, c := range effort.FewOf(2, map[string]struct {
 		vendorFlag, args string
 		change           func(*fakenode.Node)
@@ -109,12 +109,7 @@ func TestFixRemembersTheKubeletsProcess(t *testing.T) {
 		}},
 	}) {
 		t.Run(name, func(t *testing.T) {
-			n := launched(t, map[string]string{
-				kubeletUnit:      "[Service]\nExecStart=/usr/bin/kubelet" + flags + c.vendorFlag + "\n",
-				"proc/7/comm":    "kubelet\n",
-				"proc/7/cmdline": strings.ReplaceAll("kubelet"+flags+c.vendorFlag+" ", " ", "\x00"),
-				"proc/7/cgroup":  "0::/system.slice/kubelet.service\n",
-			})
+			n := withProcess(t, c.vendorFlag)
 			c.change(n)
 			if c.args == "" {
 				n.Files[fakenode.CPUFile] = []byte{}
@@ -122,12 +117,30 @@ func TestFixRemembersTheKubeletsProcess(t *testing.T) {
 				addBrace(n, fakenode.MemoryFile)
 			}
 			underSystemd(t, n)
-			if err := os.Symlink("/usr/bin/kubelet", "host/proc/7/exe"); err != nil {
-				t.Fatal(err)
-			}
 			wantRepair(t, c.args)
 		})
 	}
+}
+
+// Nothing shows that the new binary accepts the vendor's flag.
+func TestFixForgetsAKubeletThatIsReplacedDuringTheStop(t *testing.T) {
+	n := withProcess(t, " --acme=1")
+	n.Files[fakenode.CPUFile] = []byte{}
+	underSystemd(t, n)
+	onStop, _ := os.ReadFile("on-stop")
+	putScript(t, "on-stop", string(onStop)+` && printf '\0v1.37.9\0\0v1.37.9\0' >host/usr/bin/kubelet`)
+	says(t, "fix --yes --root host", exitUndecided, "nothing was written")
+}
+
+// withProcess returns a node that shows the process of its kubelet, which has these further flags.
+func withProcess(t *testing.T, flags string) *fakenode.Node {
+	flags = " --config=/var/lib/kubelet/config.yaml" + flags
+	return launched(t, map[string]string{
+		kubeletUnit:      "[Service]\nExecStart=/usr/bin/kubelet" + flags + "\n",
+		"proc/7/comm":    "kubelet\n",
+		"proc/7/cmdline": strings.ReplaceAll("kubelet"+flags+" ", " ", "\x00"),
+		"proc/7/cgroup":  "0::/system.slice/kubelet.service\n",
+	})
 }
 
 // wantRepair expects that fix writes its files between a stop and a start.

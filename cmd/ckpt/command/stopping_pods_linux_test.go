@@ -17,7 +17,7 @@ const (
 	successorUID = "ffffffffffffffffffffffffffffffff"
 	editImage    = "sed -i 's/image: app/image: new/' api.yaml"
 	addAccount   = "sed -i 's/spec: {/spec: {serviceAccountName: api, /' api.yaml" // kubelets refuse that from 1.34 on
-	isStopping   = "is probably stopping, because its manifest has changed; check again when it has stopped"
+	isStopping   = "is probably stopping, because its manifest was changed or removed; check again when the pod has stopped"
 	lacksAPI     = "has exclusive CPUs that cpu_manager_state does not list"
 )
 
@@ -107,6 +107,14 @@ func TestStaticPodThatIsNotStopping(t *testing.T) {
 		}
 		says(t, "verify --root "+afterChange(t, n, "touch -d '5 minutes ago' api.yaml"), exitBad, lacksAPI)
 	})
+	t.Run("a new mode, in a directory whose time is ahead", func(t *testing.T) {
+		root := socketDir(t)
+		withoutStaticPod(t, "1.34", "").Write(root)
+		setModTime(t, root+"/"+manifestDir, time.Now().Add(time.Minute))
+		listenAt(t, root+"/"+lastStart)
+		runAmongManifests(t, root, "chmod 600 api.yaml")
+		says(t, "verify --root "+root, exitBad, lacksAPI)
+	})
 	t.Run("the file lists the pod", func(t *testing.T) {
 		saysAlsoOfArchive(t, afterChange(t, pinnedControlPlane(t), "touch api.yaml"), exitGood)
 	})
@@ -147,7 +155,7 @@ func TestLargeStoppingPodCountsOnce(t *testing.T) {
 		Entries: map[string]map[string]string{fakenode.CachePod: {"app": "2-3"}, successorUID: {"app": "4-15"}}})
 	addManifest(n, "api", 12)
 	n.Others["pods.json"] = `{"kind": "List", "items": [{"metadata": {"name": "api-` + n.Name + `", "namespace": "default",
-		"uid": "11111111-2222-4333-8444-555555555555", "annotations": {"kubernetes.io/config.mirror": "` + apiServerUID + `"}},
+		"uid": "11111111-2222-4333-8444-555555555555", "annotations": {"kubernetes.io/config.hash": "` + apiServerUID + `"}},
 		"spec": {"nodeName": "` + n.Name + `", "containers": [{"name": "app", "resources": {"limits": {"cpu": "12", "memory": "1Gi"}}}]},
 		"status": {"phase": "Running"}}]}`
 	root := afterChange(t, n, editImage)
@@ -159,10 +167,34 @@ func TestLargeStoppingPodCountsOnce(t *testing.T) {
 	}
 }
 
-func TestStoppingPodHidesNoOtherFault(t *testing.T) {
+// A repair without the running pods would cost a drain or a loss.
+func TestRepairWaitsForAStoppingPod(t *testing.T) {
 	n := withoutStaticPod(t, "1.34", successorUID)
 	n.Files[fakenode.AllocatedFile] = []byte{}
-	saysAlsoOfArchive(t, afterChange(t, n, editImage), exitBad, "allocated_pods_state is empty", isStopping)
+	root := afterChange(t, n, editImage)
+	saysAlsoOfArchive(t, root, exitBad, "allocated_pods_state is empty", isStopping)
+	for _, command := range []string{"verify", "verify -o json", "fix --yes", "fix --yes --allow-loss", "fix --yes /var/lib/kubelet/" + fakenode.AllocatedFile} {
+		line := command + " --root " + root
+		says(t, line, exitBad, "once the static pod has stopped, check again")
+		saysNot(t, line, "kubectl drain")
+		saysNot(t, line, "--allow-loss")
+	}
+}
+
+func TestStoppingPodHidesNoOtherFault(t *testing.T) {
+	n := withoutStaticPod(t, "1.34", successorUID)
+	delete(n.Files, fakenode.AllocatedFile)
+	root := afterChange(t, n, editImage)
+	for _, file := range []string{fakenode.AllocatedFile, fakenode.DeviceFile} {
+		says(t, "verify --root "+root+" /var/lib/kubelet/"+file, exitUndecided, isStopping)
+	}
+
+	n = withoutStaticPod(t, "1.34", successorUID)
+	n.Pods[successorUID[1:]+"0"] = "default_db-" + n.Name
+	n.Others[guaranteedSlice(successorUID[1:]+"0")+"/cgroup.events"] = "populated 1\n"
+	n.Others[manifestDir+"db.yaml"] = ""
+	root = afterChange(t, n, editImage+" && echo 'metadata; {name: db}' >db.yaml")
+	saysAlsoOfArchive(t, root, exitBad, "correct /"+manifestDir+"db.yaml", isStopping)
 }
 
 func TestCheckWaitsForAStoppingPod(t *testing.T) {

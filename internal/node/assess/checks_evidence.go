@@ -63,6 +63,9 @@ func (e evidence) missingEvidence() *gap.Gap {
 	if e.Node.Running.Idle() {
 		return nil
 	}
+	if e.Node.StaticPodIsStopping { // no file can be compared with the pods
+		return e.Node.Gaps.Find(gap.Pods)
+	}
 	if aboutCPUsOrMemory {
 		if g := e.missingPodEvidence(); g != nil {
 			return g

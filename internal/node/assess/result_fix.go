@@ -43,7 +43,7 @@ type Fix struct {
 //
 // The plan always undoes damage to the files. It also adapts them to the node if the node's answer is bad, or if the user
 // asks for that with --boot or --allow-loss. But it never adapts them if the kubelet's release or other necessary evidence
-// is missing.
+// is missing. While a static pod is stopping, the plan has no changes at all.
 //
 // Without --allow-loss, optional changes are then removed. A change is optional unless the kubelet needs it in order to
 // start, or it frees unused entries to make room for pods. A harmless one, such as rebuilding a missing file, stays if it
@@ -62,7 +62,8 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 		return nil, err
 	}
 	isAskedFor := func(c remedy.Change) bool { return o.Files == nil || slices.Contains(o.Files, c.File) }
-	if err := remedy.KeepChanges(&plan, isAskedFor); err != nil {
+	mayChange := func(c remedy.Change) bool { return isAskedFor(c) && !snap.StaticPodIsStopping }
+	if err := remedy.KeepChanges(&plan, mayChange); err != nil {
 		return nil, err
 	}
 	if !o.AllowLoss {

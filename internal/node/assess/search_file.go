@@ -14,6 +14,9 @@ func solveFor(ch checker) solution {
 	if path := pathToFix(ch, newChecker(whole), out); path != "" {
 		out.moveFixTo(path)
 	}
+	if ch.Node.StaticPodIsStopping && slices.ContainsFunc(out.actions, func(a Action) bool { return a.Kind == RunFix }) {
+		out = waitingForStaticPod(ch, out.problems)
+	}
 	out.stops = ch.stops()
 	if ch.File == "" {
 		return out
@@ -30,6 +33,16 @@ func solveFor(ch checker) solution {
 		}
 	}
 	return out
+}
+
+// waitingForStaticPod returns the advice to wait with a repair. While the running pods are unknown, no file can be rebuilt from
+// them, so the repair would cost a drain or a loss that a short wait avoids.
+func waitingForStaticPod(ch checker, problems []Problem) solution {
+	wait := []Action{ch.command.verifyAt(here).stepToAsk("once the static pod has stopped, check again and follow the new advice: ")}
+	for i := range problems {
+		problems[i].Actions = wait
+	}
+	return solution{problems: problems, actions: wait}
 }
 
 // concernsAskedFile reports whether a problem of the whole node is in the file that is asked about, or causes a problem there.

@@ -2,8 +2,8 @@ package logscan
 
 import (
 	"fmt"
-	"reflect"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"

@@ -22,8 +22,8 @@ const (
 	localTime   reason = "a Kubernetes time comes back rounded and in the local zone; store a string"
 	notation    reason = "a quantity can come back in another notation; store a string"
 	rawJSON     reason = "raw JSON is compacted and escaped; store a string"
-	nullJSON    reason = "a nil json.RawMessage comes back as null; set it to null before you compute the checksum"
-	shortIP     reason = "an IPv4 address of 4 bytes comes back with 16; call To16"
+	nullJSON    reason = "a nil json.RawMessage comes back as the text null; store that text, or add omitzero"
+	shortIP     reason = "an IPv4 address of 4 bytes comes back as 16 bytes; store the result of To16"
 	inInterface reason = "a value in an interface can come back with another type; use a concrete type"
 	notStored   reason = "JSON does not store such a field; leave it out of the checksum"
 	omitted     reason = "an empty map or slice comes back as nil; remove omitempty"
@@ -46,11 +46,12 @@ func refusal(decoded Checkpoint) error {
 	const named = 5
 	suspects := suspectsIn(decoded)
 	// Most nil or empty maps and slices have not changed, so they are named only if there is no better suspect.
-	// An IPv4 address is no better, because most have had 16 bytes all along.
+	// An IPv4 address or a null is no better, because it looks the same if the caller has stored it correctly.
 	better := maps.Clone(suspects)
 	delete(better, omitted)
 	delete(better, madeEmpty)
 	delete(better, shortIP)
+	delete(better, nullJSON)
 	hidesOmitted := len(better) > 0 && suspects[omitted] != nil
 	if len(better) > 0 {
 		delete(suspects, omitted)
