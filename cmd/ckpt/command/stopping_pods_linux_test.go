@@ -148,16 +148,31 @@ func TestStoppingPodThatOnlyTheMemoryFileLacks(t *testing.T) {
 	says(t, "verify --root "+afterChange(t, n, editImage), exitUndecided, isStopping)
 }
 
+// listMirrorPod gives the node a file pods.json with the mirror pod of its static pod.
+func listMirrorPod(n *fakenode.Node, cpus string) {
+	n.Others["pods.json"] = `{"kind": "List", "items": [{"metadata": {"name": "api-` + n.Name + `", "namespace": "default",
+		"uid": "11111111-2222-4333-8444-555555555555", "annotations": {"kubernetes.io/config.hash": "` + apiServerUID + `"}},
+		"spec": {"nodeName": "` + n.Name + `", "containers": [{"name": "app", "resources": {"limits": {"cpu": "` + cpus + `", "memory": "1Gi"}}}]},
+		"status": {"phase": "Running"}}]}`
+}
+
+// The mirror pod outlasts the manifest, but no later kubelet will run its pod.
+func TestMirrorOfAStoppingPodIsIgnored(t *testing.T) {
+	n := withoutStaticPod(t, "1.31", "")
+	listMirrorPod(n, "1")
+	root := afterChange(t, n, "rm api.yaml")
+	line := "verify --kubelet next --root " + root + " --pods " + root + "/pods.json"
+	says(t, line, exitUndecided, isStopping)
+	saysNot(t, line, "restarts static pods")
+}
+
 // Neither the manifest nor the mirror pod may count beside the successor's entries, which leave no room for a second pod.
 func TestLargeStoppingPodCountsOnce(t *testing.T) {
 	n := withoutStaticPod(t, "1.34", "")
 	n.Encode(fakenode.CPUFile, &kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "0-1",
 		Entries: map[string]map[string]string{fakenode.CachePod: {"app": "2-3"}, successorUID: {"app": "4-15"}}})
 	addManifest(n, "api", 12)
-	n.Others["pods.json"] = `{"kind": "List", "items": [{"metadata": {"name": "api-` + n.Name + `", "namespace": "default",
-		"uid": "11111111-2222-4333-8444-555555555555", "annotations": {"kubernetes.io/config.hash": "` + apiServerUID + `"}},
-		"spec": {"nodeName": "` + n.Name + `", "containers": [{"name": "app", "resources": {"limits": {"cpu": "12", "memory": "1Gi"}}}]},
-		"status": {"phase": "Running"}}]}`
+	listMirrorPod(n, "12")
 	root := afterChange(t, n, editImage)
 	flags, archive := " --root "+root+" --pods "+root+"/pods.json", t.TempDir()+"/node.tar.gz"
 	says(t, "collect "+archive+flags, exitGood)
