@@ -75,8 +75,8 @@
 //     constructor may have made that map, so the check cannot tell whether the file is readable.
 //   - There are too many combinations: more than ten maps and slices are empty, or fewer in a large file. A decoder that starts from
 //     a zero value avoids most combinations.
-//   - A map or slice is empty, and MarshalCheckpoint either does not compute the checksum, or gives other bytes on each call. A
-//     different order of JSON members is ignored.
+//   - A map or slice is empty, and MarshalCheckpoint either does not compute the checksum, or gives other bytes on each call. The
+//     check ignores the order of JSON members when it compares bytes.
 //   - Decoding or verifying panics, or fails with an error that is not [ErrCorruptCheckpoint].
 //   - A method blocks, for example on a global lock that the caller holds. That write waits a second or more, and the process never
 //     checks the type again.

@@ -22,8 +22,8 @@ func AfterStop(ctx context.Context, before *node.Snapshot) context.Context {
 	return context.WithValue(ctx, beforeStopKey{}, before)
 }
 
-// recallKubelet takes what the kubelet's process showed from Options.beforeStop. It drops that snapshot instead, if a kubelet
-// runs again, or if the next one has another directory, version or command line.
+// recallKubelet copies the stopped kubelet's process and vendor flags from Options.beforeStop. It clears that option instead if a
+// kubelet runs again, or if the next kubelet has another directory, version or command line.
 func (r *reader) recallKubelet() {
 	before, now := r.opts.beforeStop, r.snap
 	if before == nil {

@@ -25,7 +25,7 @@ func (r *reader) readSpecs() error {
 	onceStopped, stopping := r.readStaticPods(evidence)
 	if len(stopping) > 0 {
 		r.recordStoppingPods(stopping)
-		evidence, onceStopped = r.podEvidence(), nil
+		evidence = r.podEvidence() // the cgroups no longer count
 	}
 	r.snap.Specs = r.combineSpecs(r.facts.StaticPods, evidence)
 	if onceStopped != nil {
@@ -43,8 +43,8 @@ func (r *reader) readSpecs() error {
 
 // readStaticPods reads the manifests of static pods into r.facts.StaticPods. evidence says which pods the node has now.
 //
-// The results are set only for a running kubelet, and not for the output of ckpt collect. onceStopped is what ckpt will read after
-// that kubelet has stopped. stopping are the names of the pods that the kubelet is stopping, by UID.
+// stopping are the names of the static pods that the running kubelet is stopping, by UID. If there are none, onceStopped is what ckpt
+// will read after that kubelet has stopped. Both results are empty if no kubelet runs, and for the output of ckpt collect.
 func (r *reader) readStaticPods(evidence inventory.Evidence) (onceStopped *inventory.StaticPods, stopping map[string]node.Pod) {
 	recordOrReplay(r, &r.facts.StaticPods, func() inventory.StaticPods {
 		now := staticPodReader{r.snap, r.files, r.loggedPods}
@@ -53,10 +53,12 @@ func (r *reader) readStaticPods(evidence inventory.Evidence) (onceStopped *inven
 		if !r.snap.Kubelet.Running {
 			return static
 		}
-		later := staticPodReader{node.WithKubeletStopped(r.snap), r.files, r.loggedPods}
-		onceStopped = new(later.matchStaticPods(manifests, dirState, evidence))
 		if r.knowsLastStart() && r.snap.Running.HasRunningPods() {
 			stopping = now.findStoppingPods(manifests, dirState, static.Invalid)
+		}
+		if len(stopping) == 0 {
+			later := staticPodReader{node.WithKubeletStopped(r.snap), r.files, r.loggedPods}
+			onceStopped = new(later.matchStaticPods(manifests, dirState, evidence))
 		}
 		return static
 	})

@@ -36,7 +36,7 @@ func (r staticPodReader) findStoppingPods(
 		if !isRecent || !r.isNewerThanPod(changed, pod.UID, &pod) || !r.snap.RecordedAssignments().Lacks(pod) {
 			continue
 		}
-		// Nobody stops a pod on purpose with an invalid manifest, so that remains a problem.
+		// Nobody stops a pod on purpose with an invalid manifest, so ckpt must report that manifest instead.
 		hasMistake := slices.ContainsFunc(invalid, func(m inventory.InvalidManifest) bool {
 			return m.Pod == pod.UID && !m.Outlived && m.IsRefusedBy(r.snap.InstalledSettings())
 		})
@@ -72,7 +72,7 @@ func (r *reader) recordStoppingPods(stopping map[string]node.Pod) {
 		names = append(names, name.String())
 	}
 	names = sorted.Unique(names)
-	// The step is part of the reason, because an archive stores only that.
+	// The advice is in this text, and not in Gap.Next, because an archive stores only the text.
 	why := words.Plural(len(names),
 		"the static pod %s is probably stopping, because its manifest was changed or removed; check again when the pod has stopped",
 		"the static pods %s are probably stopping, because their manifests were changed or removed; check again when the pods have stopped")
@@ -80,8 +80,8 @@ func (r *reader) recordStoppingPods(stopping map[string]node.Pod) {
 	r.useObservation(r.facts.Pods)
 	r.snap.StaticPodIsStopping = true
 
-	// The state files already list a pod's successor under a UID of its own, so a manifest or a mirror pod would count it twice. The
-	// successor may have another name, so no manifest is used.
+	// The state files already list a pod's successor under a UID of its own, so its manifest or mirror pod would count the pod a
+	// second time. All manifests are left out, because the successor may have another name.
 	r.facts.StaticPods.Specs, r.facts.StaticPods.Dir = nil, inventory.DirUnknown
 	r.facts.ListedPods = slices.DeleteFunc(r.facts.ListedPods, func(spec inventory.Spec) bool {
 		_, isStopping := stopping[spec.UID]

@@ -55,7 +55,7 @@ type Snapshot struct {
 	StrayPods bool
 	// PodsInFlux is set if a container that was being created or removed may have left a gap in the evidence on pods.
 	PodsInFlux bool
-	// StaticPodIsStopping is set if the running pods are unknown only until a static pod has stopped. Archives record just the gap.
+	// StaticPodIsStopping is set if the running pods are unknown because a static pod is stopping. It is false for an archive.
 	StaticPodIsStopping bool
 	// PluginSocket is the socket of one device plugin, or "". SilentSockets are the sockets of possible device plugins that do not
 	// answer. ckpt collect records neither.

@@ -32,17 +32,22 @@ func TestOlderFilesUnderARunningKubelet(t *testing.T) {
 	says(t, "verify "+trial+"/node.tar.gz --pods "+trial+"/pods.json", exitBad, pod+" have exclusive CPUs that cpu_manager_state does not list")
 }
 
+// pinOnlyCPUs turns the memory manager off, so that prod/db has exclusive CPUs but no guaranteed memory.
+func (n *podNode) pinOnlyCPUs() {
+	delete(n.Config, "memoryManagerPolicy")
+	delete(n.Config, "reservedMemory")
+	delete(n.Files, fakenode.MemoryFile)
+	id, _ := runtimeIDs(dbUID)
+	n.Others["run/"+crioRecords+id+"/userdata/config.json"] = n.RuntimeRecord(dbUID, "app", "2-3", nil)
+}
+
 // Up to kubelet 1.32, and without a static memory policy, no other file names a pod that the CPU file lacks.
 func TestOlderCPUFileThatNoOtherFileContradicts(t *testing.T) {
 	const lacksPod = "prod/db has exclusive CPUs that cpu_manager_state does not list"
 	n := newPodNode(t, podNeeds{pinned: true})
 	n.useRelease132()
 	n.kubeletRuns = true
-	delete(n.Config, "memoryManagerPolicy")
-	delete(n.Config, "reservedMemory")
-	delete(n.Files, fakenode.MemoryFile)
-	id, _ := runtimeIDs(dbUID)
-	n.Others["run/"+crioRecords+id+"/userdata/config.json"] = n.RuntimeRecord(dbUID, "app", "2-3", nil)
+	n.pinOnlyCPUs()
 	says(t, "verify "+strings.Join(n.write(true), " "), exitGood)
 
 	n.forgetDB(fakenode.CPUFile)
@@ -63,12 +68,8 @@ func TestOlderCPUFileThatNoOtherFileContradicts(t *testing.T) {
 func TestPodThatRunsOnAfterItsDeletionByForce(t *testing.T) {
 	n := newPodNode(t, podNeeds{pinned: true})
 	n.kubeletRuns = true
-	delete(n.Config, "memoryManagerPolicy")
-	delete(n.Config, "reservedMemory")
-	delete(n.Files, fakenode.MemoryFile)
+	n.pinOnlyCPUs()
 	n.removeDevicePlugin()
-	id, _ := runtimeIDs(dbUID)
-	n.Others["run/"+crioRecords+id+"/userdata/config.json"] = n.RuntimeRecord(dbUID, "app", "2-3", nil)
 	for _, file := range []string{fakenode.CPUFile, fakenode.AllocatedFile, fakenode.ActuatedFile} {
 		n.forgetDB(file)
 	}

@@ -96,7 +96,7 @@ const (
 )
 
 // afterTool returns the root of a node whose kubelet has stopped, after a shell command has run among its manifests. The kubelet
-// started a minute after fakenode.LongAgo, and the pod half an hour after it.
+// started a minute after fakenode.LongAgo, and the pod 29 minutes later.
 func afterTool(t *testing.T, backup, command string) (root string) {
 	n, root := withBackup(t, backup), t.TempDir()
 	n.Others[lastStart] = ""

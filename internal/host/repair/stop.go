@@ -26,7 +26,8 @@ func (j *Job) AwaitPods(ctx context.Context, pause func(snap *node.Snapshot, pod
 	return err
 }
 
-// afterWriting returns the node as a job will read it once it has written these files, for which it stops the kubelet.
+// afterWriting returns the node as it will be after a job has stopped the kubelet and written the changed files. A job without
+// changes leaves the kubelet running.
 func afterWriting(snap *node.Snapshot, changed startup.Files) *node.Snapshot {
 	if len(changed) == 0 {
 		return snap

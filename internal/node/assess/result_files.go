@@ -15,8 +15,8 @@ import (
 // It takes the kubelet to be stopped. While a kubelet runs, ckpt excuses a mismatch between a file and a container as a pod
 // that is still starting. That would hide the effect of an edit.
 //
-// A running kubelet has applied each change of a manifest, so such a change is no risk. A caller that will really stop the kubelet
-// loses that evidence, and must pass the result of [node.WithKubeletStopped].
+// The specs stay as they are in snap, because a running kubelet has applied every change of a manifest. Once that kubelet has
+// stopped, a changed manifest counts as a risk. So a caller that will stop it must pass the result of [node.WithKubeletStopped].
 func AtNextStart(snap *node.Snapshot, o Options) (*Result, error) {
 	stopped := node.WithKubeletStopped(snap)
 	stopped.Specs = snap.Specs

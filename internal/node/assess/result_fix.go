@@ -41,7 +41,7 @@ type Fix struct {
 
 // PlanFix plans the changes that ckpt fix makes to a node's state files, and assesses the node before and after them.
 //
-// The plan always undoes damage to the files. It also adapts them to the node if the node's answer is bad, or if the user
+// The plan normally undoes damage to the files. It also adapts them to the node if the node's answer is bad, or if the user
 // asks for that with --boot or --allow-loss. But it never adapts them if the kubelet's release or other necessary evidence
 // is missing. While a static pod is stopping, the plan has no changes at all.
 //

@@ -35,8 +35,8 @@ func solveFor(ch checker) solution {
 	return out
 }
 
-// waitingForStaticPod returns the advice to wait with a repair. While the running pods are unknown, no file can be rebuilt from
-// them, so the repair would cost a drain or a loss that a short wait avoids.
+// waitingForStaticPod returns the advice to check again after a static pod has stopped. Until then, no file can be rebuilt from
+// the running pods, so a repair would cost a drain or a loss.
 func waitingForStaticPod(ch checker, problems []Problem) solution {
 	wait := []Action{ch.command.verifyAt(here).stepToAsk("once the static pod has stopped, check again and follow the new advice: ")}
 	for i := range problems {

@@ -46,10 +46,10 @@ func (rec Recorded) hasStaticMemoryPolicy() bool {
 // none. If the pod's requests are unknown, a memory entry is enough. Covers does not check that each of the pod's
 // containers has an entry.
 func (rec Recorded) Covers(uid string) bool {
-	resources, isAdmitted := rec.Allocated[uid]
-	if isAdmitted && rec.seemsPodLevel(uid) { // its containers need no entries of their own
+	if rec.needsNoContainerEntries(uid) {
 		return true
 	}
+	resources, isAdmitted := rec.Allocated[uid]
 	requestsWholeCPUs := false
 	for _, container := range resources.ContainerResources {
 		const needsLimit = true // a request counts only if it has an equal limit
@@ -67,12 +67,18 @@ func (rec Recorded) Covers(uid string) bool {
 
 // Lacks reports whether the CPU or memory file has no entry at all for a Guaranteed pod, although its static policy would list the pod.
 func (rec Recorded) Lacks(pod running.Pod) bool {
-	if _, isAdmitted := rec.Allocated[pod.UID]; isAdmitted && rec.seemsPodLevel(pod.UID) { // its containers need no entries
+	if rec.needsNoContainerEntries(pod.UID) {
 		return false
 	}
 	requestsWholeCPUs := slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Asked > 0 })
 	lacksCPUs := rec.hasStaticCPUPolicy() && requestsWholeCPUs && PodCPUs(rec.CPU, pod.UID).IsEmpty()
 	return lacksCPUs || (rec.hasStaticMemoryPolicy() && rec.Memory.Entries[pod.UID] == nil)
+}
+
+// needsNoContainerEntries reports whether the kubelet seems to have admitted a pod with pod-level resources.
+func (rec Recorded) needsNoContainerEntries(uid string) bool {
+	_, isAdmitted := rec.Allocated[uid]
+	return isAdmitted && rec.seemsPodLevel(uid)
 }
 
 // PodCPUs returns all CPUs that the CPU state st assigns to a pod, either as a whole or to any of its containers.

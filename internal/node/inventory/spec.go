@@ -193,6 +193,6 @@ type Specs struct {
 	// NamesOnly is set if that list was too large for its specs to be kept.
 	NamesOnly bool
 	// OnceStopped are the specs that ckpt will read after the running kubelet has stopped. A changed manifest then counts as an
-	// edit that may be pending. OnceStopped is nil if no kubelet runs, and archives do not record it.
+	// edit that may be pending. OnceStopped is nil if no kubelet runs, while a static pod is stopping, and for an archive.
 	OnceStopped *Specs
 }

@@ -46,7 +46,7 @@ func refusal(decoded Checkpoint) error {
 	const named = 5
 	suspects := suspectsIn(decoded)
 	// Most nil or empty maps and slices have not changed, so they are named only if there is no better suspect.
-	// An IPv4 address or a null is no better, because it looks the same if the caller has stored it correctly.
+	// IPv4 addresses and nulls do not count as better suspects, because correctly stored ones look the same after decoding.
 	better := maps.Clone(suspects)
 	delete(better, omitted)
 	delete(better, madeEmpty)
