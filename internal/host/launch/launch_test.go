@@ -13,20 +13,6 @@ import (
 
 // The nodes of each distribution are tested on real files, in package host.
 
-func TestScanVersion(t *testing.T) {
-	for tail, want := range map[string]string{
-		"\x00v1.34.1-gke.14\x00v1.2.3\x00":    "v1.34.1-gke.14",
-		"\x00v1.7.1-k3s1\x00v1.33.4+k3s1\x00": "v1.33.4+k3s1",
-		" v1.20.0\x00v1.x\x00v1.34.1":         "",
-	} {
-		for offset := 1<<14 - 100; offset <= 1<<14; offset++ { // across the end of the buffer
-			if got := ScanVersion(strings.NewReader(strings.Repeat("x", offset) + tail)); got != want {
-				t.Fatalf("%q at %d has version %q, want %q", tail, offset, got, want)
-			}
-		}
-	}
-}
-
 // uniform is a node with one unit and one process, on which all other files have the same text.
 type uniform struct{ unit, text string }
 

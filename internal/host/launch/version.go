@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/host/systemd"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -18,8 +19,8 @@ import (
 const MaxBinary = 1 << 30
 
 var (
-	// linkedVersion matches a version in a binary. The linker puts a zero byte before and after a string that it sets.
-	linkedVersion = lazyregexp.New(`^\x00(v1\.\d+\.\d+[-+.0-9A-Za-z]*)\x00`)
+	// linkedVersion matches a version in a binary, with the zero byte that ends it.
+	linkedVersion = lazyregexp.New(`^(v1\.\d+\.\d+[-+.0-9A-Za-z]*)\x00`)
 	// bundledVersion matches the suffix of a version of k3s, RKE2 or k0s. Their binaries also contain the versions of other
 	// components, and the suffix shows which is that of Kubernetes.
 	bundledVersion = lazyregexp.New(`\+(k3s|rke2|k0s)`)
@@ -32,40 +33,52 @@ func IsVendorBuild(version string) bool {
 	return version != "" && !plainVersion().MatchString(version) && !bundledVersion().MatchString(version)
 }
 
-// ScanVersion returns the Kubernetes version that is linked into a binary, or "" if there is none. Of several version
-// strings it prefers one with the suffix of k3s, RKE2 or k0s, and otherwise takes the first. The binary is not run, as
-// it may be anybody's.
+// ScanVersion returns the Kubernetes version that is linked into a binary, or "" if there is none. The binary is not run, as it
+// may be anybody's.
+//
+// The linker writes a zero byte after each string that it sets. Upstream's builds set the version in two packages, so the second
+// copy also has a zero byte before it. Such a string is the first choice. A version that is set once can follow any other data.
+//
+// Of several equally good strings, ScanVersion prefers one with the suffix of k3s, RKE2 or k0s, and otherwise takes the first.
 func ScanVersion(binary io.Reader) string {
 	binary = io.LimitReader(binary, MaxBinary)
-	var first string
+	var firstChoice, secondChoice string
 	buf := make([]byte, 16<<10)
 	kept := 0 // bytes at the start of buf that are left from the previous chunk
 	for {
 		n, err := io.ReadFull(binary, buf[kept:])
 		chunk := buf[:kept+n]
-		for version := range versionsIn(chunk) {
-			if bundledVersion().Match(version) {
+		for version, followsZero := range versionsIn(chunk) {
+			isBundled := bundledVersion().Match(version)
+			switch {
+			case followsZero && isBundled:
 				return string(version)
-			}
-			if first == "" {
-				first = string(version)
+			case followsZero && firstChoice == "":
+				firstChoice = string(version)
+			case isBundled || secondChoice == "":
+				secondChoice = string(version)
 			}
 		}
 		if err != nil {
-			return first
+			return cmp.Or(firstChoice, secondChoice)
 		}
 		// A version may cross the end of this chunk, so the last bytes are searched again with the next one.
 		kept = copy(buf, chunk[len(chunk)-maxVersionSize:])
 	}
 }
 
-// maxVersionSize bounds a version string in a binary, including the zero bytes around it.
-const maxVersionSize = 64
+const (
+	// versionAlignment is the least alignment that the linker gives to a string as long as "v1.33.0" and its zero byte.
+	versionAlignment = 8
+	// maxVersionSize bounds a version string in a binary, including one byte on each side. It is a multiple of versionAlignment,
+	// so that each chunk is aligned like the binary.
+	maxVersionSize = 8 * versionAlignment
+)
 
-// versionsIn yields the strings such as "v1.33.2" in a part of a binary that have a zero byte before and after them. The linker
-// stores a version in that form.
-func versionsIn(chunk []byte) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
+// versionsIn yields the strings such as "v1.33.2" in a part of a binary that the linker may have set. The second value says
+// whether a zero byte comes before the string.
+func versionsIn(chunk []byte) iter.Seq2[[]byte, bool] {
+	return func(yield func([]byte, bool) bool) {
 		for searchFrom := 1; searchFrom < len(chunk); { // a version at index 0 would have no byte before it
 			distance := bytes.Index(chunk[searchFrom:], []byte("v1."))
 			if distance < 0 {
@@ -73,16 +86,23 @@ func versionsIn(chunk []byte) iter.Seq[[]byte] {
 			}
 			foundAt := searchFrom + distance
 			searchFrom = foundAt + 1
-			candidate := chunk[foundAt-1:] // with the byte before it
-			if candidate[0] != 0 {         // this test is much cheaper than the regular expression
+			followsZero := chunk[foundAt-1] == 0
+			if !followsZero && !mayStartSymbol(chunk, foundAt) { // these tests are much cheaper than the regular expression
 				continue
 			}
-			m := linkedVersion().FindSubmatch(candidate[:min(len(candidate), maxVersionSize)])
-			if m != nil && !yield(m[1]) {
+			m := linkedVersion().FindSubmatch(chunk[foundAt:min(len(chunk), foundAt-1+maxVersionSize)])
+			if m != nil && !yield(m[1], followsZero) {
 				return
 			}
 		}
 	}
+}
+
+// mayStartSymbol reports whether the linker may have put a string at this index of chunk. The end of a longer text can be aligned
+// too, as in a kubelet's file name "…/v1.20.0.go". But only text comes before such an end.
+func mayStartSymbol(chunk []byte, index int) bool {
+	isNotText := func(b byte) bool { return b < ' ' || b > '~' }
+	return index%versionAlignment == 0 && slices.ContainsFunc(chunk[index-versionAlignment:index], isNotText)
 }
 
 // readVersion scans the binary file for its Kubernetes version, and sets l.Binary and l.Version. It does nothing if the version is
