@@ -80,3 +80,49 @@ func TestKubeadmWritesMissingConfig(t *testing.T) {
 		}
 	}
 }
+
+func TestFlagThatKubeadmRemoves(t *testing.T) {
+	const (
+		pause     = "--pod-infra-container-image=pause"
+		unit      = "usr/lib/systemd/system/kubelet.service"
+		condition = "if you do not run kubeadm upgrade before you install the kubelet, in /var/lib/kubelet/kubeadm-flags.env remove --pod-infra"
+	)
+	inUnit := func(n *fakenode.Node) { n.Others[unit] = strings.Replace(n.Others[unit], " $", " "+pause+" $", 1) }
+	onMinikube := func(n *fakenode.Node) {
+		const binary = "var/lib/minikube/binaries/v1.34.4/kubelet"
+		n.Others[unit] = strings.Replace(n.Others[unit], "usr/bin/kubelet", binary, 1)
+		n.Others[binary] = "\x00v1.34.4\x00"
+	}
+	for name, c := range map[string]struct {
+		installed, asked, flags string
+		change                  nodeChange
+		hasCondition            bool
+	}{
+		"the next release":      {"1.34", "next", pause, nil, true},
+		"two releases ahead":    {"1.33", "1.35", pause, nil, true},
+		"the installed release": {"1.35", "current", pause, nil, false},
+		"an upgrade from 1.35":  {"1.35", "next", pause, nil, false},
+		"another flag":          {"1.34", "next", "--acme", nil, false},
+		"another file":          {"1.34", "next", "--v=2", inUnit, false},
+		"minikube":              {"1.34", "next", pause, onMinikube, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n, root := newFakeNode(t), t.TempDir()
+			withoutState(n)
+			n.Release = c.installed
+			n.LaunchWithFlags(c.flags, "")
+			if c.change != nil {
+				c.change(n)
+			}
+			n.Write(root)
+			line := "verify --root " + root + " --kubelet " + c.asked
+			says(t, line, exitBad, " remove --")
+			if c.hasCondition {
+				says(t, line, exitBad, condition)
+			} else {
+				saysNot(t, line, "if you do not run kubeadm")
+			}
+		})
+	}
+}

@@ -1,6 +1,9 @@
 package assess
 
 import (
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
@@ -33,4 +36,23 @@ func (cmd commands) fetchConfigAction() Action {
 		"The ConfigMap lacks any edits that were made on this node, so run ckpt verify before the kubelet's next start"
 	a.Text = cmd.whereToStep(inNodeShell) + "put the file back, or have kubeadm write it from the cluster's ConfigMap: " + command
 	return a
+}
+
+// mayUseKubeadmUpgrade reports whether kubeadm has set up the node. minikube does not count, because its users never run kubeadm upgrade.
+func mayUseKubeadmUpgrade(n *node.Snapshot) bool {
+	return n.UsesKubeadm() && !strings.HasPrefix(n.Kubelet.Binary, "/var/lib/minikube/")
+}
+
+// unlessKubeadmRemovesFlag adds a condition to the removal of an unknown flag, if kubeadm upgrade removes that flag itself. The
+// edit can then do harm: the flag is often the only one in its file, and kubeadm 1.35.0 fails on a file without flags.
+//
+// Only the upgrade to 1.35 removes the flag, so a node that already has that release needs the edit in any case.
+func unlessKubeadmRemovesFlag(n *node.Snapshot, remove Action) Action {
+	isKubeadmsFlag := remove.Flag == "--pod-infra-container-image" && remove.File == node.KubeadmFlags
+	awaitsUpgrade := kubelet.Span{To: "1.34"}.Has(n.Kubelet.Minor())
+	if isKubeadmsFlag && awaitsUpgrade && mayUseKubeadmUpgrade(n) {
+		remove.Text = "if you do not run kubeadm upgrade before you install the kubelet, " + remove.Text +
+			"; kubeadm upgrade to 1.35 removes that flag itself"
+	}
+	return remove
 }

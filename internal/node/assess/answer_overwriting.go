@@ -2,7 +2,6 @@ package assess
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -23,8 +22,7 @@ func NoteOnAdaptedFile(a *Answer) string {
 func (an answerer) noteOnOverwriting(a *Answer) string {
 	const general = "if a tool manages this node, make the same change there. Otherwise the tool can undo the edit, and the kubelet may then not start"
 	route, adaptsFile := an.Node.EditRoute(), a.advice.adaptsFileToEdit
-	// minikube sets up its nodes with kubeadm, but its users never run kubeadm upgrade.
-	usesKubeadm := an.Node.UsesKubeadm() && !strings.HasPrefix(an.Node.Kubelet.Binary, "/var/lib/minikube/")
+	usesKubeadm := mayUseKubeadmUpgrade(an.Node)
 	kubeadmOverwritesEdit := usesKubeadm && slices.ContainsFunc(a.Actions, func(step Action) bool { return step.File == node.ConfigFile })
 	switch {
 	case kubeadmOverwritesEdit && adaptsFile:
