@@ -99,10 +99,13 @@ func versionsIn(chunk []byte) iter.Seq2[[]byte, bool] {
 }
 
 // mayStartSymbol reports whether the linker may have put a string at this index of chunk. The end of a longer text can be aligned
-// too, as in a kubelet's file name "…/v1.20.0.go". But only text comes before such an end.
+// too, as in a kubelet's file name "…/v1.20.0.go", so the bytes before the index must not look like text.
 func mayStartSymbol(chunk []byte, index int) bool {
+	if index%versionAlignment != 0 || chunk[index-1] == ' ' || chunk[index-1] == '/' {
+		return false
+	}
 	isNotText := func(b byte) bool { return b < ' ' || b > '~' }
-	return index%versionAlignment == 0 && slices.ContainsFunc(chunk[index-versionAlignment:index], isNotText)
+	return slices.ContainsFunc(chunk[index-versionAlignment:index], isNotText)
 }
 
 // readVersion scans the binary file for its Kubernetes version, and sets l.Binary and l.Version. It does nothing if the version is

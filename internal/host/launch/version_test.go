@@ -33,7 +33,9 @@ func TestVersionWithoutAZeroBeforeIt(t *testing.T) {
 		float + "v1.38.0+k3s1\x00 \x00v1.37.2\x00":            "v1.37.2",
 		float + "\xc3v1.38.0\x00":                             "",
 		float + "legacy_/v1.20.0.go\x00":                      "",
-		float + "library v1.36.2\x00":                         "",
+		"\x00\x00\x00\x00run v1.30.2\x00":                     "",
+		"\x00\x00\x00\x00api/v1.20.0.go\x00":                  "",
+		float + "module2@v1.36.2\x00":                         "",
 		"legacy_/v1.20.0.go\x00     " + float + "v1.38.0\x00": "v1.38.0",
 	} {
 		for offset := 1<<14 - 2*maxVersionSize; offset <= 1<<15; offset += versionAlignment {
