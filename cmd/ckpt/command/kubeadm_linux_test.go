@@ -1,6 +1,7 @@
 package command
 
 import (
+	"maps"
 	"regexp"
 	"strings"
 	"testing"
@@ -85,7 +86,7 @@ func TestFlagThatKubeadmRemoves(t *testing.T) {
 	const (
 		pause     = "--pod-infra-container-image=pause"
 		unit      = "usr/lib/systemd/system/kubelet.service"
-		condition = "if you do not run kubeadm upgrade before you install the kubelet, in /var/lib/kubelet/kubeadm-flags.env remove --pod-infra"
+		condition = "removes the flag. Otherwise, in /var/lib/kubelet/kubeadm-flags.env remove --pod-infra"
 	)
 	inUnit := func(n *fakenode.Node) { n.Others[unit] = strings.Replace(n.Others[unit], " $", " "+pause+" $", 1) }
 	onMinikube := func(n *fakenode.Node) {
@@ -121,8 +122,20 @@ func TestFlagThatKubeadmRemoves(t *testing.T) {
 			if c.hasCondition {
 				says(t, line, exitBad, condition)
 			} else {
-				saysNot(t, line, "if you do not run kubeadm")
+				saysNot(t, line, "if you run kubeadm")
 			}
 		})
 	}
+}
+
+// kubeadm upgrade needs the control plane, and the check before the restart fails as long as the flag is there.
+func TestKubeadmUpgradeComesBeforeStaticPodsStop(t *testing.T) {
+	n := pinnedControlPlane(t)
+	n.Release = "1.34"
+	recordRequests(n)
+	others := n.Others
+	n.LaunchWithFlags("--pod-infra-container-image=pause", "")
+	maps.Copy(n.Others, others)
+	saysInOrder(t, "verify --kubelet next --root "+afterChange(t, n, "true"),
+		"fix    if you run kubeadm upgrade before you install the kubelet, do that first", "move the manifest", "ckpt verify", "install kubelet 1.35")
 }
