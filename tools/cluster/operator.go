@@ -273,8 +273,10 @@ func (op *operator) finish() error {
 	return nil
 }
 
-// resumePods undoes stopPods. A pod that the drain has evicted was never stopped, and needs nothing.
-func (op *operator) resumePods(step action) (err error) {
+// resumePods undoes stopPods. A pod that the drain has evicted was never stopped, and needs nothing. If no kubelet ran at that
+// step, the pods have run on until its start, so resumePods waits for them.
+func (op *operator) resumePods(step action) error {
+	err := op.awaitStop(step.Pods)
 	for _, named := range step.Pods {
 		if resume := op.resume[named.Name]; resume != nil {
 			err = errors.Join(err, resume())
@@ -359,16 +361,20 @@ func (op *operator) stopPods(step action) error {
 		op.forget(func(name string) bool { return slices.Contains(stopped, name) })
 		return nil
 	}
-	err = within(settleLimit, "the pods to stop", func() error {
+	return errors.Join(op.awaitStop(step.Pods), op.forgetRemovedPods())
+}
+
+// awaitStop waits until the node no longer has these pods.
+func (op *operator) awaitStop(pods []namedPod) error {
+	return within(settleLimit, "the pods to stop", func() error {
 		now, err := op.pods(op.node)
-		for _, name := range stopped {
-			if _, exists := now[name]; exists {
-				return fmt.Errorf("%s is still there", name)
+		for _, named := range pods {
+			if _, exists := now[named.Name]; exists {
+				return fmt.Errorf("%s is still there", named.Name)
 			}
 		}
 		return err
 	})
-	return errors.Join(err, op.forgetRemovedPods())
 }
 
 // removeManifest removes the manifest of a static pod, and returns the function that puts it back.

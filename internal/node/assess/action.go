@@ -76,6 +76,8 @@ type Action struct {
 	deliversEdit bool
 	// undo takes back a temporary action, such as a drain. It is nil if the action is meant to last.
 	undo *Action
+	// textWithoutKubelet replaces Text if no kubelet runs while the procedure stops its pods. It is "" if that makes no difference.
+	textWithoutKubelet string
 	// isCordon is set if the action only keeps new pods off the node.
 	isCordon bool
 	// isReload is set if the action makes systemd read its units again.

@@ -141,6 +141,10 @@ func (ev evictor) stop(pods []startup.Holder) (actions []Action) {
 		stopText, resumeText := ev.pauseInstructions(effect, group)
 		stop := ev.stopAction(stopText, group)
 		stop.undo = &Action{Kind: ResumePods, Text: resumeText, Pods: stop.Pods}
+		if effect == inventory.LeavesStatic {
+			stop.textWithoutKubelet = ev.moveManifestsOut(group)
+			stop.undo.textWithoutKubelet = "once the kubelet runs and " + podsHaveStopped(group) + ", " + resumeText
+		}
 		actions = append(actions, stop)
 	}
 	return actions
@@ -152,9 +156,7 @@ func (ev evictor) pauseInstructions(effect inventory.DrainEffect, pods []startup
 	names, count := namedPods(ev.Node, pods), len(pods)
 	switch effect {
 	case inventory.LeavesStatic:
-		manifests := ev.manifestsOf(pods)
-		wait := ", and wait until " + words.Plural(count, "the pod has", "the pods have") + " stopped"
-		return "move " + manifests + ev.outOfManifestDir(pods...) + wait, "move " + manifests + " back"
+		return ev.moveManifestsOut(pods) + ", and wait until " + podsHaveStopped(pods), "move " + ev.manifestsOf(pods) + " back"
 	case inventory.LeavesDaemonSet:
 		daemonSets := words.Plural(count, "the DaemonSet of ", "the DaemonSets of ") + names
 		return "keep " + daemonSets + " off this node", "let " + daemonSets + " run on this node again"
@@ -165,6 +167,28 @@ func (ev evictor) pauseInstructions(effect inventory.DrainEffect, pods []startup
 			names + " off this node"
 	}
 	return stop, "if you kept a DaemonSet off this node, let it run there again"
+}
+
+// withWaitForKubelet returns the steps of a procedure as they apply to this node's kubelet. Only a kubelet stops a static pod. If
+// none runs when the manifest is moved out, the operator has to wait for the pod before moving the manifest back.
+func (ev evictor) withWaitForKubelet(actions []Action) []Action {
+	mayRun := ev.Node.Kubelet.Running || ev.lacksLiveEvidence()
+	if mayRun || slices.ContainsFunc(actions, Action.preparesDrain) {
+		return actions
+	}
+	actions = slices.Clone(actions)
+	for i, a := range actions {
+		actions[i].Text = cmp.Or(a.textWithoutKubelet, a.Text)
+	}
+	return actions
+}
+
+func (ev evictor) moveManifestsOut(pods []startup.Holder) string {
+	return "move " + ev.manifestsOf(pods) + ev.outOfManifestDir(pods...)
+}
+
+func podsHaveStopped(pods []startup.Holder) string {
+	return words.Plural(len(pods), "the pod has stopped", "the pods have stopped")
 }
 
 // manifestsOf names the manifests of static pods. It says what they are, because a pod may be known only by its UID.

@@ -4,7 +4,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
-	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // podsByAccess divides pods by how an operator can recreate them.
@@ -92,8 +91,7 @@ func (ev evictor) recreateEach(pods []startup.Holder) []Action {
 	actions := ev.deletePods(filter(pods, func(h startup.Holder) bool { return !ev.podBeforeActions(h.Pod).IsStatic() }))
 	// A static pod is admitted anew only if its manifest goes away and comes back. kubectl would delete only its mirror pod.
 	if static := ev.byAccess(pods).static; static != nil {
-		text := "move " + ev.manifestsOf(static) + ev.outOfManifestDir(static...) +
-			", and back once " + words.Plural(len(static), "the pod has", "the pods have") + " stopped"
+		text := ev.moveManifestsOut(static) + ", and back once " + podsHaveStopped(static)
 		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(static)})
 	}
 	return actions

@@ -21,6 +21,7 @@ func (out *solution) addChecks(t *trial) {
 		needsPodList: slices.ContainsFunc(out.actions, Action.isCheck),
 	}
 	complete := func(actions []Action) []Action {
+		actions = unchanged.evict.withWaitForKubelet(actions)
 		return guard.guarded(t.search.withEditsApplied(t.withFixAfterEviction(actions, guard.needsPodList)))
 	}
 	out.actions = withEditedFlags(complete(out.actions))
