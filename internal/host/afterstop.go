@@ -9,7 +9,7 @@ import (
 
 type beforeStopKey struct{}
 
-// AfterStop returns a context for a caller that has just stopped a kubelet, and has not yet changed its files. before is the node
+// AfterStop returns a context for reading a node whose kubelet has just stopped, before its files are changed. before is the node
 // as it was read while that kubelet ran, or nil. With this context, [Read] still knows what only the running kubelet could show:
 //
 //   - which of several services runs the kubelet

@@ -198,7 +198,8 @@ func refusesConfig(r startup.Result) bool {
 // that the file does not mention. kubeletAccepts says that the real kubelet runs with the current configuration.
 //
 // There are two signs of a patch:
-//   - The real kubelet runs, and nothing else explains why the file lacks the unassigned CPUs.
+//   - The real kubelet runs, and nothing else explains why the file lacks the unassigned CPUs. Just after its stop, that sign
+//     counts only if ckpt already had such a doubt while the kubelet ran.
 //   - The kubelet may be patched, and the file leaves out exactly the reserved CPUs.
 func (ch crossChecker) checkRefusedCPUState(result startup.Result, unassigned cpuset.CPUSet, kubeletAccepts bool) {
 	cfg := ch.snap.Configured.In(result.Release)
@@ -210,8 +211,11 @@ func (ch crossChecker) checkRefusedCPUState(result startup.Result, unassigned cp
 	}
 	// Some vendors' kubelets leave out the reserved CPUs on purpose, so only the others may need another explanation.
 	unassignedUnreserved := unassigned.Difference(reserved)
+	// The kubelet takes a new pod's CPUs from the pool in one write, and adds the pod's entry in the next. So a file that became
+	// suspect only during the kubelet's stop is probably half-written, and no kubelet has run with it.
+	isNewSinceStop := ch.opts.beforeStop != nil && !ch.opts.beforeStop.Gaps.Has(gap.Model)
 	switch {
-	case kubeletAccepts && ch.omittedByKubelet(unassignedUnreserved):
+	case kubeletAccepts && !isNewSinceStop && ch.omittedByKubelet(unassignedUnreserved):
 		ch.addRunsAnywayGap("a "+startup.CPUManagerState, result.Error)
 	case ch.mayBePatched() && unassigned.Equals(reserved):
 		ch.addMaybePatchedGap(fmt.Errorf("%s leaves out exactly the reserved CPUs %s, as some vendors' kubelets do",

@@ -59,6 +59,7 @@ func (r *reader) readStaticPods(evidence inventory.Evidence) (onceStopped *inven
 		if len(stopping) == 0 {
 			later := staticPodReader{node.WithKubeletStopped(r.snap), r.files, r.loggedPods}
 			onceStopped = new(later.matchStaticPods(manifests, dirState, evidence))
+			r.snap.ChangedManifests = later.changedManifests(onceStopped.Specs, manifests)
 		}
 		return static
 	})

@@ -80,6 +80,30 @@ func (r staticPodReader) manifestToRun(pod node.Pod, copies []staticManifest) (m
 	return copies[chosen], changed
 }
 
+// changedManifests returns the files because of which some of these static pods count as edited or rewritten.
+func (r staticPodReader) changedManifests(specs []inventory.Spec, manifests manifestFiles) (changed []inventory.ChangedManifest) {
+	for _, spec := range specs {
+		if spec.Manifest != inventory.Edited && spec.Manifest != inventory.Rewritten {
+			continue
+		}
+		copies := manifests.copiesOf(nameOf(&spec))
+		chosen, _ := r.manifestToRun(nameOf(&spec), copies)
+		// The pod may have run from a later file that is now invalid. An earlier file does not matter.
+		touched := slices.DeleteFunc(copies, func(m staticManifest) bool { return m.path < chosen.path || !m.written.After(lastStart(r.files)) })
+		switch {
+		case spec.Manifest == inventory.Edited:
+			changed = append(changed, inventory.ChangedManifest{Pod: spec.UID, File: chosen.path})
+		case len(touched) == 0: // the file is a backup that seems to be new; see arrivalOf
+			changed = append(changed, inventory.ChangedManifest{Pod: spec.UID, File: chosen.path, Touched: path.Dir(chosen.path)})
+		default:
+			for _, m := range touched {
+				changed = append(changed, inventory.ChangedManifest{Pod: spec.UID, File: m.path, Touched: m.path})
+			}
+		}
+	}
+	return changed
+}
+
 // arrivalOfBackup returns when winner, the file that the kubelet will run, appeared in the directory. It returns the zero time
 // unless winner is a backup that is new since the kubelet's last start. earlier are the pod's files whose names sort before winner.
 func (r staticPodReader) arrivalOfBackup(winner staticManifest, earlier []staticManifest) time.Time {

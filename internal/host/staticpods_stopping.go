@@ -20,8 +20,9 @@ const maxStopTime = 10 * time.Minute
 // findStoppingPods returns the names of the static pods that the running kubelet is probably stopping, by UID. invalid are the
 // manifests that kubelets refuse.
 //
-// If a manifest is edited or removed, the kubelet drops the pod from its state files at once, but the pod runs on for its grace
-// period. A restart of the kubelet does no harm then, although the files seem to have lost the pod.
+// If a manifest is edited or removed, the pod runs on for its grace period. But the CPU file drops the pod at the next
+// reconciliation, and the memory file at the next admission. A restart of the kubelet does no harm then, although the files seem to
+// have lost the pod.
 func (r staticPodReader) findStoppingPods(
 	manifests manifestFiles, dirState inventory.ManifestDir, invalid []inventory.InvalidManifest,
 ) map[string]node.Pod {

@@ -15,6 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -57,6 +58,8 @@ type Snapshot struct {
 	PodsInFlux bool
 	// StaticPodIsStopping is set if the running pods are unknown because a static pod is stopping. It is false for an archive.
 	StaticPodIsStopping bool
+	// ChangedManifests are the manifests that will count as changed once the running kubelet has stopped.
+	ChangedManifests []inventory.ChangedManifest
 	// PluginSocket is the socket of one device plugin, or "". SilentSockets are the sockets of possible device plugins that do not
 	// answer. ckpt collect records neither.
 	PluginSocket  string

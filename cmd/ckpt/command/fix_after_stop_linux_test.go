@@ -176,3 +176,36 @@ func TestFixRemembersThatALossHasHappened(t *testing.T) {
 	setModTime(t, "host"+namedCPUFile, fakenode.LongAgo)
 	wantRepair(t, "")
 }
+
+// The kubelet has taken CPU 15 from the pool for a new pod, and is stopped before it writes the pod's entry.
+func TestFixRepairsAFileThatTheStopLeavesHalfWritten(t *testing.T) {
+	n := withProcess(t, "")
+	setSharedPool(n, "0-1,9,11,13-14")
+	halfWritten := string(n.Files[fakenode.CPUFile])
+	n.Files[fakenode.CPUFile] = []byte{}
+	underSystemd(t, n)
+	setContent(t, "half-written", halfWritten)
+	onStop, _ := os.ReadFile("on-stop")
+	putScript(t, "on-stop", string(onStop)+" && cp half-written host"+namedCPUFile)
+	wantRepair(t, "")
+	says(t, "verify --root host", exitGood)
+}
+
+func TestFixLeavesTheKubeletToAPodThatBeginsToStop(t *testing.T) {
+	for _, args := range []string{"", "/var/lib/kubelet/" + fakenode.DeviceFile} {
+		t.Run(args, func(t *testing.T) {
+			n := withoutStaticPod(t, "1.34", successorUID)
+			withSuccessor := string(n.Files[fakenode.CPUFile])
+			n.Files[fakenode.CPUFile] = pinnedControlPlane(t).Files[fakenode.CPUFile]
+			addBrace(n, fakenode.DeviceFile)
+			underSystemd(t, n)
+			setContent(t, "with-successor", withSuccessor)
+			// fix first asks systemd when it has made its plan.
+			systemctl, _ := os.ReadFile("systemctl")
+			edit := "[ ! -e with-successor ] || { mv with-successor host" + namedCPUFile + " && (cd host/" + manifestDir + " && " + editImage + "); }\n"
+			putScript(t, "systemctl", strings.Replace(string(systemctl), "case ", edit+"case ", 1))
+			says(t, "fix --yes --root host "+args, exitUndecided, "remove the extra data", "the node has changed since the plan was made")
+			wantVerbs(t, "")
+		})
+	}
+}

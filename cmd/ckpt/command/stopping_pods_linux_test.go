@@ -115,6 +115,10 @@ func TestStaticPodThatIsNotStopping(t *testing.T) {
 		runAmongManifests(t, root, "chmod 600 api.yaml")
 		says(t, "verify --root "+root, exitBad, lacksAPI)
 	})
+	t.Run("a manifest that ckpt cannot read", func(t *testing.T) {
+		root := afterChange(t, withoutStaticPod(t, "1.34", ""), "yes '# padding' | head -c 3000000 >>api.yaml && touch .")
+		saysNot(t, "verify --root "+root, isStopping)
+	})
 	t.Run("the file lists the pod", func(t *testing.T) {
 		saysAlsoOfArchive(t, afterChange(t, pinnedControlPlane(t), "touch api.yaml"), exitGood)
 	})

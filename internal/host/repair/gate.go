@@ -154,7 +154,7 @@ func (j *Job) checkWritesCanBeMade(ctx context.Context) error {
 	if changed != nil {
 		return fmt.Errorf("nothing was changed: %w", changed)
 	}
-	return nil
+	return j.checkNoPodBeganToStop(ctx)
 }
 
 // riskyRestartError returns the error that refuses to restart a running kubelet, with advice on how to go on.

@@ -323,10 +323,7 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 // The new plan may differ from the one that the user agreed to. It is still accepted if it is harmless and for the same directory,
 // and j.Applied.Replanned is then set. Otherwise refreshPlan returns ErrChanged.
 func (j *Job) refreshPlan(ctx context.Context) error {
-	if j.Steps.Stop {
-		ctx = host.AfterStop(ctx, j.Plan.beforeStop)
-	}
-	newPlan, err := j.replanGuarded(ctx, j.planAgain)
+	newPlan, err := j.replanGuarded(host.AfterStop(ctx, j.Plan.beforeStop), j.planAgain)
 	if err != nil {
 		return fmt.Errorf("%w\nnothing was written", err)
 	}

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 const (
@@ -61,8 +64,14 @@ func (j *Job) checkPlanSurvivesStop(ctx context.Context) error {
 	deadline := time.Now().Add(settleTimeout)
 	for {
 		now, err := j.planAgain(ctx)
-		if err != nil || now.onceStopped == nil {
+		if err != nil {
 			return err
+		}
+		if now.hasStoppingPod() {
+			return ErrChanged
+		}
+		if now.onceStopped == nil {
+			return nil
 		}
 		if !j.Plan.mayGiveWayTo(now) {
 			return ErrChanged
@@ -90,15 +99,53 @@ func (j *Job) checkPlanSurvivesStop(ctx context.Context) error {
 	}
 }
 
+// checkNoPodBeganToStop returns ErrChanged if a static pod has begun to stop since the plan was made.
+func (j *Job) checkNoPodBeganToStop(ctx context.Context) error {
+	if j.Plan.beforeStop == nil || j.Plan.hasStoppingPod() {
+		return nil
+	}
+	now, err := j.planAgain(ctx)
+	if err == nil && now.hasStoppingPod() {
+		return ErrChanged
+	}
+	return err
+}
+
+// hasStoppingPod reports whether the running kubelet is stopping a static pod. Without that kubelet, the state files would seem to
+// have lost the pod.
+func (p *Plan) hasStoppingPod() bool { return p.beforeStop != nil && p.beforeStop.StaticPodIsStopping }
+
 // riskyStopError refuses to stop the kubelet. now and stopped are the plans with and without a running kubelet.
 func (j *Job) riskyStopError(now, stopped Plan) error {
 	text := "nothing was changed: the kubelet is running, and this plan would no longer be safe once it is stopped"
 	if fix := stopped.Assessment; fix != nil && len(fix.After.Main.Clauses) > 0 {
 		text += "\ncause: " + strings.Join(fix.After.Main.Clauses, ", and ")
 	}
+	if steps := stepsForChangedManifests(now, stopped); steps != nil {
+		return fmt.Errorf("%s\n%s\nthen repeat your ckpt command", text, strings.Join(steps, "\n"))
+	}
 	if now.unsettled {
 		return errors.New(text + "\npods are starting or stopping; wait until they have finished, and repeat your ckpt command")
 	}
 	return fmt.Errorf("%s\nto go on, although the kubelet may then not start without a loss, run %s, and then repeat your ckpt command",
 		text, Systemctl("stop", j.Service.Name()))
+}
+
+// stepsForChangedManifests says how to end the risks that changed manifests cause once the kubelet is stopped. It returns nil if
+// the stop puts no such pod at risk. Stopping the kubelet by hand would not help, because ckpt fix would then find the same risks.
+func stepsForChangedManifests(now, stopped Plan) (steps []string) {
+	quote := func(path string) string { return termtext.Sanitize(termtext.ShellWord(path)) }
+	risks := assess.NewRisks(stopped.Risks, now.Risks)
+	for _, m := range now.beforeStop.ChangedManifests {
+		isAboutPod := func(r assess.Risk) bool { return r.Kind == assess.AtAdmission && slices.Contains(r.Pods, m.Pod) }
+		if !slices.ContainsFunc(risks, isAboutPod) {
+			continue
+		}
+		steps = append(steps, "if "+quote(m.File)+" is a new manifest, or an edit has changed its content, wait until the pod has been replaced")
+		if m.Touched != "" {
+			steps = append(steps, "if the manifest is not new, and its content is unchanged apart from comments, run: "+
+				"sudo touch -c -d 2000-01-01 "+quote(m.Touched))
+		}
+	}
+	return steps
 }

@@ -12,6 +12,9 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -38,7 +41,7 @@ func TestWorkingKubeletIsNotStranded(t *testing.T) {
 					return p, nil
 				}
 				j := n.job()
-				j.Plan.onceStopped, j.Plan.unsettled = onceStopped, c.unsettled
+				j.Plan.onceStopped, j.Plan.unsettled, j.Plan.beforeStop = onceStopped, c.unsettled, new(node.Snapshot)
 				j.Replan = func(ctx context.Context) (Plan, error) {
 					if n.phase == Running {
 						return j.Plan, nil
@@ -157,4 +160,36 @@ func TestKubeletIsNotStoppedForAPlanThatTheUserHasNotSeen(t *testing.T) {
 			t.Errorf("got %+v, %v; want no step, and an error that says the node has changed", j.Applied, err)
 		}
 	})
+}
+
+// The plan that is made after the stop needs to know the kubelet as it ran, also if the user has agreed to a predicted plan.
+func TestPredictedPlanRemembersTheRunningKubelet(t *testing.T) {
+	n := newFakeNode(t, Running, "bad")
+	running, stopped := n.plan(), n.plan()
+	stopped.Files[0].Why = "another change"
+	running.onceStopped, running.beforeStop = replanTo(stopped), new(node.Snapshot)
+	if got := running.withChangesAfterStop(t.Context()); !got.isSameAs(stopped) || got.beforeStop != running.beforeStop {
+		t.Errorf("got %+v, want the predicted plan with the snapshot from before the stop", got)
+	}
+}
+
+func TestRefusalForAnotherCauseIgnoresChangedManifests(t *testing.T) {
+	risk := func(kind assess.RiskKind, pod string) []assess.Risk {
+		return []assess.Risk{{Kind: kind, Pods: []string{pod}}}
+	}
+	touched := &node.Snapshot{ChangedManifests: []inventory.ChangedManifest{{Pod: "etcd", File: "/etcd.yaml", Touched: "/etcd.yaml"}}}
+	j := newFakeNode(t, Running, "bad").job()
+	for name, c := range map[string]struct {
+		now, stopped []assess.Risk
+		want         string
+	}{
+		"the pod is replaced":      {nil, risk(assess.AtAdmission, "etcd"), "sudo touch"},
+		"another pod is rejected":  {nil, risk(assess.AtAdmission, "db"), "sudo systemctl stop"},
+		"a file lacks the pod":     {nil, risk(assess.LostAssignments, "etcd"), "sudo systemctl stop"},
+		"the user knows that risk": {risk(assess.AtAdmission, "etcd"), risk(assess.AtAdmission, "etcd"), "sudo systemctl stop"},
+	} {
+		if err := j.riskyStopError(Plan{beforeStop: touched, Risks: c.now}, Plan{Risks: c.stopped}); !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
+		}
+	}
 }

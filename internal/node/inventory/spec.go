@@ -107,6 +107,14 @@ type StaticPods struct {
 	Copies []ManifestCopies
 }
 
+// ChangedManifest is a file whose change may make the next kubelet replace a static pod.
+type ChangedManifest struct {
+	Pod  string // the UID
+	File string // the path on the node, which is not masked
+	// Touched is the file or its directory, if a new modification time of that path is the only sign of the change.
+	Touched string
+}
+
 // ManifestCopies are the files that describe one static pod.
 type ManifestCopies struct {
 	Pod   string         // as namespace/name
