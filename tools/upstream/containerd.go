@@ -7,7 +7,7 @@ import (
 )
 
 // DefaultContainerd is the version of containerd that the tools test with.
-const DefaultContainerd = "2.4.2"
+const DefaultContainerd = "2.4.4"
 
 // ContainerdUsage describes a flag whose value is passed to Containerd.
 const ContainerdUsage = "a version of containerd 2 to build, or the absolute path of a directory with containerd, containerd-shim-runc-v2 and ctr"
