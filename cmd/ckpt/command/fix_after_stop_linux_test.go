@@ -184,6 +184,7 @@ func TestFixRepairsAFileThatTheStopLeavesHalfWritten(t *testing.T) {
 	halfWritten := string(n.Files[fakenode.CPUFile])
 	n.Files[fakenode.CPUFile] = []byte{}
 	underSystemd(t, n)
+	setModTime(t, "host/sys/devices/system/cpu/cpu15/topology", fakenode.LongAgo) // the CPU was online when the kubelet started
 	setContent(t, "half-written", halfWritten)
 	onStop, _ := os.ReadFile("on-stop")
 	putScript(t, "on-stop", string(onStop)+" && cp half-written host"+namedCPUFile)
@@ -208,4 +209,13 @@ func TestFixLeavesTheKubeletToAPodThatBeginsToStop(t *testing.T) {
 			wantVerbs(t, "")
 		})
 	}
+}
+
+// The plan has named the unknown pods, and the user has accepted that risk.
+func TestAllowedLossRestoresAFileWhileAPodStops(t *testing.T) {
+	n := withoutStaticPod(t, "1.34", successorUID)
+	addBrace(n, fakenode.DeviceFile)
+	underSystemd(t, n)
+	runAmongManifests(t, "host", editImage)
+	wantRepair(t, "--allow-loss /var/lib/kubelet/"+fakenode.DeviceFile)
 }

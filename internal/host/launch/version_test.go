@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -46,12 +47,18 @@ func TestVersionWithoutAZeroBeforeIt(t *testing.T) {
 	}
 }
 
-// stampedProgram has the floating-point constant that the linker puts just before the version of kubelet 1.38.0.
+// stampedProgram makes the linker load package math after package runtime. A floating-point constant then comes just before a
+// version of eight bytes, as in kubelet 1.38.0.
 const stampedProgram = `package main
+
+import (
+	"math/cmplx"
+	_ "runtime"
+)
 
 var version, sameVersion = "v0.0.0-master", "v0.0.0-master"
 
-func main() { println(version, sameVersion, float64(len(version)) > -(1<<53 - 1)) }
+func main() { println(version, sameVersion, cmplx.Phase(complex(float64(len(version)), 1))) }
 `
 
 func TestVersionThatTheLinkerHasSet(t *testing.T) {
@@ -60,16 +67,19 @@ func TestVersionThatTheLinkerHasSet(t *testing.T) {
 	if err := os.WriteFile(source, []byte(stampedProgram), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []struct{ flags, want string }{
-		{"", ""},
-		{"-X main.version=v1.38.0", "v1.38.0"},
-		{"-X main.version=v1.38.10", "v1.38.10"},
-		{"-X main.version=v1.38.0-eks-1a2b3c4", "v1.38.0-eks-1a2b3c4"},
-		{"-X main.version=v1.38.0 -X main.sameVersion=v1.38.0", "v1.38.0"},
+	for _, c := range []struct {
+		flags, want  string
+		followsFloat bool
+	}{
+		{"", "", false},
+		{"-X main.version=v1.38.0", "v1.38.0", true},
+		{"-X main.version=v1.38.10", "v1.38.10", false},
+		{"-X main.version=v1.38.0-eks-1a2b3c4", "v1.38.0-eks-1a2b3c4", false},
+		{"-X main.version=v1.38.0 -X main.sameVersion=v1.38.0", "v1.38.0", false},
 	} {
 		binary := filepath.Join(t.TempDir(), "kubelet")
 		build := exec.Command("go", "build", "-ldflags=-s -w "+c.flags, "-o", binary, source)
-		build.Env = append(os.Environ(), "GOOS=linux")
+		build.Env = append(os.Environ(), "GOOS=linux", "GOARCH=amd64", "CGO_ENABLED=0")
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
@@ -77,7 +87,10 @@ func TestVersionThatTheLinkerHasSet(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := ScanVersion(strings.NewReader(string(content))); got != c.want {
+		if c.followsFloat && bytes.Contains(content, []byte("\x00"+c.want+"\x00")) {
+			t.Errorf("with %q, a zero byte comes before the version; change stampedProgram so that a constant does", c.flags)
+		}
+		if got := ScanVersion(bytes.NewReader(content)); got != c.want {
 			t.Errorf("with %q, the version is %q, want %q", c.flags, got, c.want)
 		}
 	}
