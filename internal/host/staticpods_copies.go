@@ -80,7 +80,7 @@ func (r staticPodReader) manifestToRun(pod node.Pod, copies []staticManifest) (m
 	return copies[chosen], changed
 }
 
-// changedManifests returns the files because of which some of these static pods count as edited or rewritten.
+// changedManifests returns the changed files of each static pod whose manifest counts as edited or rewritten.
 func (r staticPodReader) changedManifests(specs []inventory.Spec, manifests manifestFiles) (changed []inventory.ChangedManifest) {
 	for _, spec := range specs {
 		if spec.Manifest != inventory.Edited && spec.Manifest != inventory.Rewritten {
@@ -88,7 +88,7 @@ func (r staticPodReader) changedManifests(specs []inventory.Spec, manifests mani
 		}
 		copies := manifests.copiesOf(nameOf(&spec))
 		chosen, _ := r.manifestToRun(nameOf(&spec), copies)
-		// The pod may have run from a later file that is now invalid. An earlier file does not matter.
+		// A file whose name sorts after the chosen one counts too, because the pod may have run from it until it became invalid.
 		touched := slices.DeleteFunc(copies, func(m staticManifest) bool { return m.path < chosen.path || !m.written.After(lastStart(r.files)) })
 		switch {
 		case spec.Manifest == inventory.Edited:

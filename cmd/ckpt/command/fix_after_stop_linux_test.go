@@ -211,7 +211,7 @@ func TestFixLeavesTheKubeletToAPodThatBeginsToStop(t *testing.T) {
 	}
 }
 
-// The plan has named the unknown pods, and the user has accepted that risk.
+// The pod is already stopping when fix makes its plan. The plan names that risk, so --allow-loss accepts it.
 func TestAllowedLossRestoresAFileWhileAPodStops(t *testing.T) {
 	n := withoutStaticPod(t, "1.34", successorUID)
 	addBrace(n, fakenode.DeviceFile)

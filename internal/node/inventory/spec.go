@@ -111,7 +111,8 @@ type StaticPods struct {
 type ChangedManifest struct {
 	Pod  string // the UID
 	File string // the path on the node, which is not masked
-	// Touched is the file or its directory, if a new modification time of that path is the only sign of the change.
+	// Touched is set if a new modification time is the only sign of the change. It is the path that has that time: normally
+	// File, or else the directory of File.
 	Touched string
 }
 
