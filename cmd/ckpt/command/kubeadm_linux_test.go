@@ -45,6 +45,34 @@ func TestKubeadmOverwritesConfig(t *testing.T) {
 	}
 }
 
+// Kubelet 1.35 refuses a flag that kubeadm 1.34 always writes, so only the installed kubelet has settings.
+func TestKubeadmOverwritesConfigBesideARefusedFlag(t *testing.T) {
+	const note = "run ckpt verify again before you restart the kubelet, because kubeadm overwrites"
+	for name, c := range map[string]struct {
+		cpuPolicy, flags, args string
+		warns                  bool
+	}{
+		"a policy in the file":     {"static", "", "", true},
+		"no policy":                {"none", "", "", false},
+		"a policy in a flag":       {"none", " --cpu-manager-policy=static", "", false},
+		"a policy that --set ends": {"static", "", "--set cpuManagerPolicy=none", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n, root := newFakeNode(t), t.TempDir()
+			withoutState(n)
+			n.TurnOffMemoryManager()
+			n.Release, n.Config["cpuManagerPolicy"] = "1.34", c.cpuPolicy
+			n.LaunchWithFlags("--pod-infra-container-image=pause"+c.flags, "")
+			n.Write(root)
+			code, said := runWithInput("", strings.Fields("verify --kubelet next --root "+root+" "+c.args)...)
+			if code != exitBad || strings.Contains(said, note) != c.warns {
+				t.Errorf("exit code %d, want 1 and the note: %t\n%s", code, c.warns, said)
+			}
+		})
+	}
+}
+
 func TestKubeadmWritesMissingConfig(t *testing.T) {
 	const (
 		kubeconfig = "etc/kubernetes/kubelet.conf"
@@ -122,7 +150,7 @@ func TestFlagThatKubeadmRemoves(t *testing.T) {
 			if c.hasCondition {
 				says(t, line, exitBad, condition)
 			} else {
-				saysNot(t, line, "if you run kubeadm")
+				saysNot(t, line, "run it first")
 			}
 		})
 	}
@@ -137,5 +165,28 @@ func TestKubeadmUpgradeComesBeforeStaticPodsStop(t *testing.T) {
 	n.LaunchWithFlags("--pod-infra-container-image=pause", "")
 	maps.Copy(n.Others, others)
 	saysInOrder(t, "verify --kubelet next --root "+afterChange(t, n, "true"),
-		"fix    if you run kubeadm upgrade before you install the kubelet, do that first", "move the manifest", "ckpt verify", "install kubelet 1.35")
+		"fix    if you use kubeadm upgrade, run it first, while the old kubelet is running", "move the manifest", "ckpt verify", "install kubelet 1.35")
+}
+
+// A second install would have no condition, so the operator would start the kubelet even after a bad answer.
+func TestFailingKubeletIsInstalledOnce(t *testing.T) {
+	withStaticPod := pinnedControlPlane(t)
+	recordRequests(withStaticPod)
+	others := withStaticPod.Others
+	withStaticPod.LaunchWithFlags("--pod-infra-container-image=pause", "")
+	maps.Copy(withStaticPod.Others, others)
+
+	withLoss := nodeWithUnit(t, "podsPerCore: -1") // the invalid setting keeps ckpt fix from rebuilding the file
+	delete(withLoss.Config, "cpuManagerPolicy")
+	delete(withLoss.Files, fakenode.CPUFile)
+
+	for title, n := range map[string]*fakenode.Node{"a pinned static pod": withStaticPod, "an accepted loss": withLoss} {
+		t.Run(title, func(t *testing.T) {
+			n.Release = "1.34"
+			serviceNode(t, "activating auto-restart", func(usual *fakenode.Node) { *usual = *n })
+			const line = "verify --kubelet next --root host"
+			saysInOrder(t, line, "systemctl stop", "ckpt verify", "the answer", "install kubelet 1.35 and restart it")
+			saysNot(t, line, "and start it")
+		})
+	}
 }

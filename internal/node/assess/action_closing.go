@@ -66,7 +66,7 @@ func undoingActions(actions []Action) (undoing []Action) {
 }
 
 // withoutRepeats returns the actions in the order in which they are taken, each of them once. An instruction may occur
-// in two phases, except that a drain is never repeated. It sorts its argument in place.
+// in two phases, except that a drain is never repeated, and no start follows a restart. It sorts its argument in place.
 func withoutRepeats(actions []Action) (distinct []Action) {
 	for _, a := range inOrder(actions) {
 		isRepeatOf := func(earlier Action) bool {
@@ -75,7 +75,9 @@ func withoutRepeats(actions []Action) (distinct []Action) {
 			}
 			sameTextAndPhase := earlier.id() == a.id()
 			drainsAgain := earlier.Kind == Drain && earlier.Run == a.Run // no pod comes to a drained node
-			return sameTextAndPhase || drainsAgain
+			// A restart also starts a stopped kubelet. A start could not replace it, because the kubelet may be running for a drain.
+			startsAgain := earlier.Kind == RestartService && a.isStart() && !a.Instead
+			return sameTextAndPhase || drainsAgain || startsAgain
 		}
 		if !slices.ContainsFunc(distinct, isRepeatOf) {
 			distinct = append(distinct, a)

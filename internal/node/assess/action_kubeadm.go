@@ -51,7 +51,7 @@ func unlessKubeadmRemovesFlag(n *node.Snapshot, remove Action) Action {
 	isKubeadmsFlag := remove.Flag == "--pod-infra-container-image" && remove.File == node.KubeadmFlags
 	awaitsUpgrade := kubelet.Span{To: "1.34"}.Has(n.Kubelet.Minor())
 	if isKubeadmsFlag && awaitsUpgrade && mayUseKubeadmUpgrade(n) {
-		remove.Text = "if you run kubeadm upgrade before you install the kubelet, do that first, because the upgrade to 1.35 " +
+		remove.Text = "if you use kubeadm upgrade, run it first, while the old kubelet is running, because the upgrade to 1.35 " +
 			"removes the flag. Otherwise, " + remove.Text
 		remove.when = draining // kubeadm needs the control plane, whose static pods a later step may stop
 	}

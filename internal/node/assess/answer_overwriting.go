@@ -49,8 +49,9 @@ func (an answerer) noteOnOverwriting(a *Answer) string {
 
 // upgradeMayDropPolicy reports whether the answer is about another release, and kubeadm's configuration file sets a static policy.
 func (an answerer) upgradeMayDropPolicy() bool {
+	settings := an.Node.AsInstalled(an.Node.Config) // the other release has no settings if it refuses a flag
 	isInFile := func(field string) bool { return an.Node.Source.Place(field) == config.Place{File: node.ConfigFile} }
-	setsStaticCPU := an.settings().StaticCPU() && isInFile("cpuManagerPolicy")
-	setsStaticMemory := an.settings().StaticMemory() && isInFile("memoryManagerPolicy")
+	setsStaticCPU := settings.StaticCPU() && isInFile("cpuManagerPolicy")
+	setsStaticMemory := settings.StaticMemory() && isInFile("memoryManagerPolicy")
 	return (setsStaticCPU || setsStaticMemory) && isOtherRelease(an.Node, an.Start.Release)
 }
