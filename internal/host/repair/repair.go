@@ -178,6 +178,9 @@ func (j *Job) Apply(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := ctx.Err(); err != nil { // the last chance to cancel, because runSteps finishes what it begins
+		return err
+	}
 	err = j.runSteps(ctx)
 	if j.Steps.owesStart() {
 		j.endPendingUndo()

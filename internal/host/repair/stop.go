@@ -81,7 +81,7 @@ func (j *Job) checkPlanSurvivesStop(ctx context.Context) error {
 			return fmt.Errorf("nothing was changed: %w", err)
 		}
 		if j.Plan.isConfirmedBy(stopped) { // the entries may differ, because the kubelet goes on writing until it stops
-			return ctx.Err()
+			return nil
 		}
 		if j.Plan.mayGiveWayTo(stopped) { // the new plan is harmless, but the user has not seen it
 			return ErrChanged

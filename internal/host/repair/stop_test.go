@@ -162,6 +162,29 @@ func TestKubeletIsNotStoppedForAPlanThatTheUserHasNotSeen(t *testing.T) {
 	})
 }
 
+// A reading of the node can finish without an error although it was interrupted.
+func TestInterruptDuringTheLastReadingStopsNothing(t *testing.T) {
+	for name, scope := range map[string]Scope{"a node": WholeNode, "named files": NamedFiles, "an undo": LastFix} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, interrupt := context.WithCancel(t.Context())
+				defer interrupt()
+				n := newFakeNode(t, Running, "bad")
+				j := n.job()
+				j.Plan.Scope, j.Plan.beforeStop, j.Plan.onceStopped = scope, new(node.Snapshot), replanTo(n.plan())
+				j.Replan = func(context.Context) (Plan, error) {
+					interrupt()
+					return j.Plan, nil
+				}
+				err := fix(ctx, j)
+				if !errors.Is(err, context.Canceled) || j.Applied.Begun || j.Applied.Written || readPending(j.kubelet()) != nil {
+					t.Errorf("got %+v, %v; want an interrupted job that has taken no step", j.Applied, err)
+				}
+			})
+		})
+	}
+}
+
 // The plan that is made after the stop needs to know the kubelet as it ran, also if the user has agreed to a predicted plan.
 func TestPredictedPlanRemembersTheRunningKubelet(t *testing.T) {
 	n := newFakeNode(t, Running, "bad")
