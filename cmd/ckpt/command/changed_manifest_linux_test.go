@@ -39,6 +39,9 @@ func pasteTouch(t *testing.T, refusal string) {
 	if touch == nil || !strings.Contains(refusal, waitForReplacement) || strings.Contains(refusal, "systemctl") {
 		t.Fatalf("want a wait and a touch, and no stop:\n%s", refusal)
 	}
+	if !strings.Contains(refusal, "unchanged apart from comments and formatting") { // the kubelet hashes the decoded pod
+		t.Errorf("want the touch for a reformatted manifest too:\n%s", refusal)
+	}
 	if out, err := exec.Command("sh", "-c", strings.Replace(touch[1], "/etc/", "host/etc/", 1)).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v: %s", touch[1], err, out)
 	}

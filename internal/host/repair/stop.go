@@ -143,7 +143,7 @@ func stepsForChangedManifests(now, stopped Plan) (steps []string) {
 		}
 		steps = append(steps, "if "+quote(m.File)+" is a new manifest, or an edit has changed its content, wait until the pod has been replaced")
 		if m.Touched != "" {
-			steps = append(steps, "if the manifest is not new, and its content is unchanged apart from comments, run: "+
+			steps = append(steps, "if the manifest is not new, and its content is unchanged apart from comments and formatting, run: "+
 				"sudo touch -c -d 2000-01-01 "+quote(m.Touched))
 		}
 	}
