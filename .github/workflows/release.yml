@@ -8,8 +8,16 @@ jobs:
     uses: ./.github/workflows/check.yml
   vulnerabilities:
     uses: ./.github/workflows/vulnerabilities.yml
+  # The job check uses a pinned Go. The release is built with the latest one, which can change a checksum.
+  test-with-stable-go:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with: {go-version: stable}
+      - run: go test ./...
   release:
-    needs: [check, vulnerabilities]
+    needs: [check, vulnerabilities, test-with-stable-go]
     permissions:
       contents: write # the release and its files
       packages: write # the image
