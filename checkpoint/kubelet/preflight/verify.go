@@ -1,5 +1,6 @@
 // Package preflight checks whether a node's kubelet will start, and whether its running pods will keep their CPUs, memory and
-// devices. [Verify] does the same as the command ckpt verify. It is meant for upgrade controllers and node agents.
+// devices. It is meant for upgrade controllers and node agents. [Verify] makes the same checks as the command ckpt verify, but
+// its result lacks the command's notes.
 //
 // Verify changes nothing on the node. It checks the kubelet's state files and what they depend on. It does not check the network,
 // the certificates or whether the container runtime works.
