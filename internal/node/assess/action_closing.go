@@ -75,7 +75,7 @@ func withoutRepeats(actions []Action) (distinct []Action) {
 			}
 			sameTextAndPhase := earlier.id() == a.id()
 			drainsAgain := earlier.Kind == Drain && earlier.Run == a.Run // no pod comes to a drained node
-			// A restart also starts a stopped kubelet. A start could not replace it, because the kubelet may be running for a drain.
+			// A restart also starts a stopped kubelet. The restart has to stay, because the kubelet may be running for a drain.
 			startsAgain := earlier.Kind == RestartService && a.isStart() && !a.Instead
 			return sameTextAndPhase || drainsAgain || startsAgain
 		}
