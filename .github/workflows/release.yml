@@ -8,7 +8,7 @@ jobs:
     uses: ./.github/workflows/check.yml
   vulnerabilities:
     uses: ./.github/workflows/vulnerabilities.yml
-  # The job check uses a pinned Go. The release is built with the latest one, which can change a checkpoint's checksum.
+  # check.yml tests with a pinned Go. A release is built with the latest Go, which can change a checkpoint's checksum.
   test-with-stable-go:
     runs-on: ubuntu-24.04
     steps:

@@ -156,33 +156,32 @@ func TestFlagThatKubeadmRemoves(t *testing.T) {
 	}
 }
 
-// kubeadm upgrade needs the control plane, and the check before the restart fails as long as the flag is there.
-func TestKubeadmUpgradeComesBeforeStaticPodsStop(t *testing.T) {
+// controlPlaneBeforeUpgrade returns a node of kubeadm 1.34 with a pinned static pod. Kubelet 1.35 refuses one of its flags.
+func controlPlaneBeforeUpgrade(t *testing.T) *fakenode.Node {
 	n := pinnedControlPlane(t)
 	n.Release = "1.34"
 	recordRequests(n)
 	others := n.Others
 	n.LaunchWithFlags("--pod-infra-container-image=pause", "")
 	maps.Copy(n.Others, others)
-	saysInOrder(t, "verify --kubelet next --root "+afterChange(t, n, "true"),
+	return n
+}
+
+// kubeadm upgrade needs the control plane, and the check before the restart fails as long as the flag is there.
+func TestKubeadmUpgradeComesBeforeStaticPodsStop(t *testing.T) {
+	saysInOrder(t, "verify --kubelet next --root "+afterChange(t, controlPlaneBeforeUpgrade(t), "true"),
 		"fix    if you use kubeadm upgrade, run it first, while the old kubelet is running", "move the manifest", "ckpt verify", "install kubelet 1.35")
 }
 
 // A second install would have no condition, so the operator would start the kubelet even after a bad answer.
 func TestFailingKubeletIsInstalledOnce(t *testing.T) {
-	withStaticPod := pinnedControlPlane(t)
-	recordRequests(withStaticPod)
-	others := withStaticPod.Others
-	withStaticPod.LaunchWithFlags("--pod-infra-container-image=pause", "")
-	maps.Copy(withStaticPod.Others, others)
-
 	withLoss := nodeWithUnit(t, "podsPerCore: -1") // the invalid setting keeps ckpt fix from rebuilding the file
+	withLoss.Release = "1.34"
 	delete(withLoss.Config, "cpuManagerPolicy")
 	delete(withLoss.Files, fakenode.CPUFile)
 
-	for title, n := range map[string]*fakenode.Node{"a pinned static pod": withStaticPod, "an accepted loss": withLoss} {
+	for title, n := range map[string]*fakenode.Node{"a pinned static pod": controlPlaneBeforeUpgrade(t), "an accepted loss": withLoss} {
 		t.Run(title, func(t *testing.T) {
-			n.Release = "1.34"
 			serviceNode(t, "activating auto-restart", func(usual *fakenode.Node) { *usual = *n })
 			const line = "verify --kubelet next --root host"
 			saysInOrder(t, line, "systemctl stop", "ckpt verify", "the answer", "install kubelet 1.35 and restart it")

@@ -178,7 +178,7 @@ func (j *Job) Apply(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := ctx.Err(); err != nil { // the last chance to cancel, because runSteps finishes what it begins
+	if err := ctx.Err(); err != nil { // runSteps would ignore the cancellation, and stop the kubelet
 		return err
 	}
 	err = j.runSteps(ctx)

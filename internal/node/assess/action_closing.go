@@ -66,7 +66,8 @@ func undoingActions(actions []Action) (undoing []Action) {
 }
 
 // withoutRepeats returns the actions in the order in which they are taken, each of them once. An instruction may occur
-// in two phases, except that a drain is never repeated, and no start follows a restart. It sorts its argument in place.
+// in two phases, except that a drain is never repeated. A start that follows a restart is left out too. The function
+// sorts its argument in place.
 func withoutRepeats(actions []Action) (distinct []Action) {
 	for _, a := range inOrder(actions) {
 		isRepeatOf := func(earlier Action) bool {
