@@ -45,8 +45,10 @@ type Options[T any] struct {
 	StartEmpty bool
 	// Import reads the file of the old program: the last release that did not use a State. It is called for every file that no State
 	// wrote, including damaged files. It must therefore verify the old checksum, and return an error for any content that it does
-	// not recognize. The first Update keeps a copy of the imported file. A file of the form {"checksum":…,"v1":{…}} needs no Import
-	// if its checksum covers its JSON.
+	// not recognize. That includes an empty file, unless the old program writes one. YAML decoders accept an empty file.
+	//
+	// The first Update keeps a copy of the imported file. A file of the form {"checksum":…,"v1":{…}} needs no Import if its
+	// checksum covers its JSON.
 	//
 	// An error means that the file is damaged, unless it matches ErrNewer, ErrIncompatible, errors.ErrUnsupported, fs.ErrNotExist
 	// or fs.ErrPermission, or comes from a context, the network or a system call.

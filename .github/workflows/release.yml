@@ -16,6 +16,8 @@ jobs:
       - uses: actions/setup-go@v7
         with: {go-version: stable}
       - run: go test ./...
+      # A release has the dependencies of release.mod. In GOFLAGS, the flag also reaches the tests that build ckpt themselves.
+      - run: GOFLAGS="-modfile=$PWD/release.mod" go test -vet=off -short -count=1 -timeout 30m ./cmd/... ./internal/host/...
   release:
     needs: [check, vulnerabilities, test-with-stable-go]
     permissions:
