@@ -150,7 +150,7 @@ func TestFlagThatKubeadmRemoves(t *testing.T) {
 			if c.hasCondition {
 				says(t, line, exitBad, condition)
 			} else {
-				saysNot(t, line, "run it first")
+				saysNot(t, line, "removes the flag")
 			}
 		})
 	}
@@ -171,6 +171,32 @@ func controlPlaneBeforeUpgrade(t *testing.T) *fakenode.Node {
 func TestKubeadmUpgradeComesBeforeStaticPodsStop(t *testing.T) {
 	saysInOrder(t, "verify --kubelet next --root "+afterChange(t, controlPlaneBeforeUpgrade(t), "true"),
 		"fix    if you use kubeadm upgrade, run it first, while the old kubelet is running", "move the manifest", "ckpt verify", "install kubelet 1.35")
+}
+
+// No later step gets the old kubelet running, so kubeadm upgrade cannot come first if that kubelet needs a repair.
+func TestKubeadmUpgradeBesideAKubeletThatIsDown(t *testing.T) {
+	const repairFirst, upgradeFirst = "repair the node for its installed release instead, and upgrade once the old kubelet is running", "run it first"
+	for title, c := range map[string]struct {
+		state     string
+		isDamaged bool
+		want      string
+	}{
+		"failing":                      {"activating auto-restart", false, repairFirst},
+		"stopped, with a damaged file": {"inactive dead", true, repairFirst},
+		"only stopped":                 {"inactive dead", false, upgradeFirst},
+	} {
+		t.Run(title, func(t *testing.T) {
+			n := controlPlaneBeforeUpgrade(t)
+			if c.isDamaged {
+				n.Files[fakenode.CPUFile] = nil
+			}
+			serviceNode(t, c.state, func(usual *fakenode.Node) { *usual = *n })
+			saysInOrder(t, "verify --kubelet next --root host", "if you use kubeadm upgrade, "+c.want)
+		})
+	}
+	n := controlPlaneBeforeUpgrade(t)
+	n.Files[fakenode.CPUFile] = nil
+	saysInOrder(t, "verify --kubelet next --root "+afterChange(t, n, "true"), upgradeFirst) // this kubelet still runs
 }
 
 // A second install would have no condition, so the operator would start the kubelet even after a bad answer.

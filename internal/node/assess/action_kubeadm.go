@@ -46,13 +46,18 @@ func mayUseKubeadmUpgrade(n *node.Snapshot) bool {
 // unlessKubeadmRemovesFlag adds a condition to the removal of an unknown flag, if kubeadm upgrade removes that flag itself. The
 // edit can then do harm: the flag is often the only one in its file, and kubeadm 1.35.0 fails on a file without flags.
 //
-// Only the upgrade to 1.35 removes the flag, so a node that already has that release needs the edit in any case.
-func unlessKubeadmRemovesFlag(n *node.Snapshot, remove Action) Action {
+// Only the upgrade to 1.35 removes the flag, so a node that already has that release needs the edit in any case. hasFailed is
+// set if the installed kubelet cannot run without a repair.
+func unlessKubeadmRemovesFlag(n *node.Snapshot, remove Action, hasFailed bool) Action {
 	isKubeadmsFlag := remove.Flag == "--pod-infra-container-image" && remove.File == node.KubeadmFlags
 	awaitsUpgrade := kubelet.Span{To: "1.34"}.Has(n.Kubelet.Minor())
 	if isKubeadmsFlag && awaitsUpgrade && mayUseKubeadmUpgrade(n) {
-		remove.Text = "if you use kubeadm upgrade, run it first, while the old kubelet is running, because the upgrade to 1.35 " +
-			"removes the flag. Otherwise, " + remove.Text
+		instead := "run it first, while the old kubelet is running, because the upgrade to 1.35 removes the flag"
+		if hasFailed {
+			instead = "repair the node for its installed release instead, and upgrade once the old kubelet is running. " +
+				"The upgrade to 1.35 removes the flag"
+		}
+		remove.Text = "if you use kubeadm upgrade, " + instead + ". Otherwise, " + remove.Text
 		remove.when = draining // kubeadm needs the control plane, whose static pods a later step may stop
 	}
 	return remove

@@ -153,6 +153,15 @@ func (ch checker) stops() bool {
 	return slices.ContainsFunc(decisiveProblems(ch.problems()), func(p problem.Problem) bool { return p.Stops })
 }
 
+// installedKubeletHasFailed reports whether the node's own kubelet is not running, and has failed or would fail.
+func (ch checker) installedKubeletHasFailed() bool {
+	if ch.Node.Kubelet.Running {
+		return false
+	}
+	installed := ch.installedScenario()
+	return ch.Node.Kubelet.Outage.IsFailure() || (installed != nil && newChecker(installed).stops())
+}
+
 // harmfulProblems returns the problems that make the outcome bad. After a simulated eviction, it leaves out losses that
 // affect only evicted pods, because state files can list pods long after they have left.
 func (ch checker) harmfulProblems() []problem.Problem {
