@@ -86,12 +86,16 @@ type Action struct {
 	isUsersChange bool
 	// revertsChange is set if the action takes back an earlier change of the configuration.
 	revertsChange bool
+	// bringsBackSettings is set if the operator can put the node's earlier settings back instead of taking the later actions.
+	bringsBackSettings bool
 	// isManualEdit is set if an action of the kind Manual edits File.
 	isManualEdit bool
 	// makesRoom is set if the action asks the operator to edit settings so that more pods fit on the node.
 	makesRoom bool
 	// includesStop is set if the instruction begins with a stop of the kubelet.
 	includesStop bool
+	// stopsUnit is set if the action only stops a failing kubelet.
+	stopsUnit bool
 	// risksEarlyStart is set if the action is one of several between which a kubelet that cannot be stopped may start, and harm pods.
 	risksEarlyStart bool
 	// when is the phase of an action whose kind does not decide it.

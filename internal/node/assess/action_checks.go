@@ -113,7 +113,7 @@ func (g startGuard) finalCheck(earlier []Action) Action {
 
 // stopUnit returns the step that keeps a failing kubelet from restarting by itself. A start undoes it.
 func (cmd commands) stopUnit() Action {
-	a := Action{Kind: Manual, Text: "stop the kubelet's service", when: halting, undo: new(cmd.startAction())}
+	a := Action{Kind: Manual, Text: "stop the kubelet's service", when: halting, stopsUnit: true, undo: new(cmd.startAction())}
 	a.note = "a failing kubelet is restarted every few seconds, so without the stop it could start before the other steps are done"
 	switch stop := serviceCommand(cmd.Node, "stop"); {
 	case cmd.lacksLiveEvidence(): // the kubelet may still be working with its earlier settings
@@ -124,6 +124,8 @@ func (cmd commands) stopUnit() Action {
 	a.Text = cmd.whereToStep(inNodeShell) + a.Text
 	return a
 }
+
+func isStopOfUnit(a Action) bool { return a.stopsUnit }
 
 // serviceCommand returns the systemctl command for the kubelet's service, or "" if systemd does not run that service.
 func serviceCommand(n *node.Snapshot, verb string) string {

@@ -93,6 +93,8 @@ func isConfigProblem(p problem.Problem) bool {
 	return isOneOf(p, finding.ConfigRefused, finding.ConfigUnfit, finding.NoConfigKind, finding.NoCPUs, finding.ReservedSum)
 }
 
+func isUnknownField(p problem.Problem) bool { return isOneOf(p, finding.FieldsIgnored) }
+
 // readmissionFindings report what happens to pods when a restarted kubelet admits them again.
 var readmissionFindings = []finding.Row{
 	finding.PodRejected, finding.PodLevelMoved, finding.InitMemory, finding.PodUnpinned, finding.StaticPodReplaced,

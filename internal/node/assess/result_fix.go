@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // FixOptions say how far ckpt fix may go.
@@ -235,9 +236,19 @@ func (f *Fix) Undecided() error {
 // Costs returns sentences that say how a change affects running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainChecker().costsOf(c) }
 
-// Pitfalls returns notes on settings that can make the kubelet fail after the fix, once it admits a new pod.
+// Pitfalls returns notes on settings that affect new pods after the fix, or can make the kubelet fail once it admits one.
 func (f *Fix) Pitfalls() (notes []string) {
 	an := answerer{f.Before.mainChecker()}
+	var fields []string
+	for _, file := range f.Before.Main.advice.droppedPolicies {
+		if f.Plan.Change(file) != nil {
+			fields = append(fields, pinningPolicies[file].field)
+		}
+	}
+	if fields != nil {
+		notes = append(notes, words.And(fields...)+words.Plural(len(fields), " is", " are")+" no longer set, so new pods will not be pinned as before. "+
+			words.Capitalise(unlessTurnedOff)+whereKubeadmKeepsSettings(an.Node))
+	}
 	if f.Plan.Change(startup.CPUManagerState) != nil {
 		notes = addOnce(notes, an.splitCoreNote())
 	}

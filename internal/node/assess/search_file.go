@@ -54,7 +54,7 @@ func concernsAskedFile(ch checker, p Problem) bool {
 // pathToFix returns the PATH with which ckpt fix repairs the copy that the user has named, or "" if the solution is for the node
 // itself. That is so if it has further steps, such as a drain, or needs evidence that the copy lacks.
 func pathToFix(asked, whole checker, out solution) string {
-	steps := filter(out.actions, func(a Action) bool { return !a.Instead })
+	steps := filter(out.actions, func(a Action) bool { return !a.Instead && !a.bringsBackSettings })
 	isOnlyFix := len(steps) == 1 && steps[0].Kind == RunFix
 	if !whole.canFixNamedDir() || !isOnlyFix || whole.fixPlan() == nil {
 		return ""

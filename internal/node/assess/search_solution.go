@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -35,6 +34,8 @@ type solution struct {
 	routineRisks []problem.Problem
 	// keepsUnknownFields is set if the configuration has unknown fields that the actions do not correct.
 	keepsUnknownFields bool
+	// droppedPolicies are the state files whose static policy has vanished from the settings, if putting those back is advisable.
+	droppedPolicies []string
 	// adaptsFileToEdit is set if the actions change a setting on the node, and then adapt a state file to it.
 	adaptsFileToEdit bool
 	// simulated is set if the simulation has shown that the actions solve all problems, with only these costs.
@@ -54,7 +55,7 @@ func (x *search) solve() solution {
 	}
 	best.steps = slices.DeleteFunc(slices.Clone(best.steps), best.isPreemptedByEviction)
 	out := solution{simulated: best.isProven()}
-	out.keepsUnknownFields = slices.ContainsFunc(best.prepared.problems(), func(p problem.Problem) bool { return isOneOf(p, finding.FieldsIgnored) })
+	out.keepsUnknownFields = slices.ContainsFunc(best.prepared.problems(), isUnknownField)
 	fixActions := out.adviseFix(best)
 	closingActions := out.addActions(best, fixActions)
 	out.addProblems(best, fixActions, closingActions)
@@ -78,6 +79,7 @@ func (x *search) solve() solution {
 	out.addNoteOnAvoidingDrain(best)
 	out.addRoutineRisks(best)
 	out.addNote(x.node.edit.noteOnAssumedGates(out.actions))
+	out.adviseEarlierSettings(best)
 	out.adviseNewerCkpt(x.node.Node)
 	return out
 }

@@ -1,0 +1,81 @@
+package assess
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+)
+
+// A policy is dropped if its state file records the static policy, and no flag or file sets the field any more. A tool has then
+// probably overwritten the configuration. Only the operator can bring back the settings that were lost with the policy.
+
+// isDroppedPolicy reports whether p is about a dropped policy, and not about a change that the user asks about.
+func isDroppedPolicy(s *Scenario, p problem.Problem) bool {
+	wasStatic := isOneOf(p, finding.PolicyChanged) && p.Was == pinningPolicies[p.File].on
+	return wasStatic && !s.Node.OwnSource.Sets(p.Field) && !s.asksAbout(p.Field) && s.Node.Overridden == nil
+}
+
+// policiesToPutBack returns the state files whose policy is dropped, if the earlier settings are the best cure for them.
+func (t *trial) policiesToPutBack() (files []string) {
+	unchanged := t.search.node
+	n := unchanged.Node
+	// A failing kubelet starts as soon as it has its settings back, so no other state file may need a repair.
+	if hasUnreadFiles := n.Gaps.Has(gap.StateFile) || (n.Only != "" && !n.Kubelet.Running); hasUnreadFiles {
+		return nil
+	}
+	for _, o := range t.met {
+		followsFromPlan := o.at != unchanged && o.Stops && !n.IsBroken(o.File)
+		switch {
+		case slices.ContainsFunc(o.at.problems(), isUnknownField): // the field may be a misspelt policy
+			return nil
+		case isDroppedPolicy(unchanged.Scenario, o.Problem):
+			files = append(files, o.File)
+		case kubelet.KindOfName(o.File) != "" && !followsFromPlan:
+			return nil
+		}
+	}
+	return files
+}
+
+// adviseEarlierSettings begins the steps with the advice to put back the settings of dropped policies.
+func (out *solution) adviseEarlierSettings(t *trial) {
+	out.droppedPolicies = t.policiesToPutBack()
+	n := t.search.node.Node
+	step := Action{Kind: Manual, bringsBackSettings: true}
+	switch givesUp := func(file string) bool { return !t.prepared.isStatic(file) }; {
+	case slices.ContainsFunc(out.droppedPolicies, givesUp):
+		step.Text = unlessTurnedOff
+	case out.droppedPolicies != nil && mayUseKubeadmUpgrade(n): // the steps undo the change, but have to guess the other settings
+		step.Text = "if you have the earlier settings, put those settings back and check again"
+	default:
+		return
+	}
+	step.Text += ", instead of taking the next steps"
+	if slices.ContainsFunc(out.actions, isStopOfUnit) { // the next steps include the start
+		step.Text += ". Then start the kubelet, unless the answer is bad"
+	}
+	step.Text += whereKubeadmKeepsSettings(n)
+	afterStop := func(actions []Action) []Action {
+		return slices.Insert(slices.Clone(actions), slices.IndexFunc(actions, isStopOfUnit)+1, step)
+	}
+	out.actions = afterStop(out.actions)
+	for i, p := range out.problems {
+		if isDroppedPolicy(t.search.node.Scenario, p.Problem) && len(p.Actions) > 0 {
+			out.problems[i].Actions = afterStop(p.Actions)
+		}
+	}
+}
+
+const unlessTurnedOff = "unless you meant to turn the static policy off, put this node's earlier settings back and check again"
+
+// whereKubeadmKeepsSettings returns a sentence to append to the advice on earlier settings, or "" for a node without kubeadm.
+func whereKubeadmKeepsSettings(n *node.Snapshot) string {
+	if !mayUseKubeadmUpgrade(n) {
+		return ""
+	}
+	return ". kubeadm upgrade overwrites " + node.ConfigFile + ", and keeps the old file below /etc/kubernetes/tmp"
+}
