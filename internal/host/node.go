@@ -195,6 +195,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 		r.snap.DeviceNodes = recordOrReplay(r, &r.facts.DeviceNodes, func() holdings.DeviceNodes { return r.askForDeviceNodes(ctx) })
 	}
 	r.snap.ReservedCgroups = recordOrReplay(r, &r.facts.Cgroups, cgroupReader{r.snap, r.files, r.opts}.readReservedCgroups)
+	r.snap.UserNamespaces = recordOrReplay(r, &r.facts.UserNamespaces, r.readUserNamespaces)
 	r.readAcceptedLosses()
 	r.readResealed()
 	r.snap.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, func() (found startup.PluginSockets) {

@@ -77,6 +77,7 @@ type Snapshot struct {
 	UnusedMemory uint64
 	// ReservedCgroups is the state of the cgroups that kubeReservedCgroup and systemReservedCgroup name.
 	ReservedCgroups ReservedCgroups
+	UserNamespaces  UserNamespaces
 
 	// Pods are the names of pods by UID. HadPods is set if the node has the logs of any pod.
 	Pods    map[string]Pod

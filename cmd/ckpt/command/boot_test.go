@@ -85,6 +85,8 @@ var leftAfterBoot = []string{
 	"A policy misspelt hides that a CPU of a pod is offline",
 	"A CPU of a pod reserved and offline",
 	"A CPU of a pod gone, and a feature gate misspelt",
+	"A pod with more user IDs than the kubelet expects",
+	"A damaged record of a user namespace",
 	"A flag that is gone",
 	"A configuration that is not YAML",
 	"A kubelet that is not found",

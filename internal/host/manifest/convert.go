@@ -52,6 +52,7 @@ func storeFacts(v Facts) storedFacts {
 		AwaitsTalos:         v.AwaitsTalos,
 		PastLimit:           v.PastLimit,
 		BrokenLink:          storedLink(v.BrokenLink),
+		UserNamespaces:      storedUserNamespaces(v.UserNamespaces),
 		UnreadManifests:     v.StaticPods.Unread,
 		ManifestCopies:      collections.MapSlice(v.StaticPods.Copies, storeCopies),
 		InvalidManifests: collections.MapSlice(v.StaticPods.Invalid, func(m inventory.InvalidManifest) storedInvalidManifest {
@@ -85,6 +86,7 @@ func loadFacts(s storedFacts) Facts {
 		AwaitsTalos:         s.AwaitsTalos,
 		PastLimit:           s.PastLimit,
 		BrokenLink:          node.BrokenLink(s.BrokenLink),
+		UserNamespaces:      node.UserNamespaces(s.UserNamespaces),
 	}
 }
 

@@ -82,6 +82,8 @@ type Facts struct {
 	// PastLimit says which input of the node was past which of ckpt's limits. It is "" if none was.
 	PastLimit  string
 	BrokenLink node.BrokenLink
+
+	UserNamespaces node.UserNamespaces
 }
 
 // Encode returns m in the current format.

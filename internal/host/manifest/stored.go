@@ -61,6 +61,12 @@ type storedFacts struct {
 	InvalidManifests []storedInvalidManifest `json:"invalidManifests,omitzero"`
 	UnreadManifests  []string                `json:"unreadManifests,omitzero"`
 	ManifestCopies   []storedManifestCopies  `json:"manifestCopies,omitzero"`
+	UserNamespaces   storedUserNamespaces    `json:"userNamespaces,omitzero"`
+}
+
+type storedUserNamespaces struct {
+	Lengths map[string]uint32 `json:"lengths,omitzero"`
+	Unread  string            `json:"unread,omitzero"`
 }
 
 type storedDeviceFileTimes struct {

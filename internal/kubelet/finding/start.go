@@ -59,4 +59,8 @@ var (
 		"check that this is the node's root, and that --kubelet-flags has the kubelet's --root-dir; " +
 			"a kubelet that has never started has no files"}
 	StrayPods = Row{"pod-directories-missing", Warning, "no running pod has a directory in %s; if --root-dir was changed, change it back first", "check the kubelet's --root-dir"}
+
+	UserNamespaceLength = Row{"user-namespace-length", Error, "the kubelet expects %s user IDs for each pod, but has recorded another number for %s: %s",
+		"go back to the earlier release and settings, and drain the node before you change them"}
+	UserNamespaceDamaged = Row{"user-namespace-damaged", Error, "the user namespace record is damaged for %s", "delete the record, and recreate its pod"}
 )

@@ -240,8 +240,9 @@ func (ev evictor) changeRequests(pods []startup.Holder) Action {
 	return a
 }
 
-// removePods changes the snapshot n as if the kubelet had stopped some pods. isRemoved selects them by UID. Of the
-// state files, only cpu_manager_state loses their entries; the others may keep them until the next pod is admitted.
+// removePods changes the snapshot n as if the kubelet had stopped some pods. isRemoved selects them by UID. They
+// lose their user namespace records, and their entries in cpu_manager_state. The other files may keep their entries until the
+// next pod is admitted.
 func (ev evictor) removePods(n *node.Snapshot, isRemoved func(uid string) bool) {
 	if !n.Running.ListsAllPods() { // the simulation needs a list from which to remove the pods
 		n.Running = presumedRunning(ev.original().pods())
@@ -255,6 +256,13 @@ func (ev evictor) removePods(n *node.Snapshot, isRemoved func(uid string) bool) 
 	if blob := ev.cpuFileWithout(n, isRemoved); blob != nil {
 		n.Files[startup.CPUManagerState] = blob
 	}
+	forgetUserNamespaces(n, isRemoved)
+}
+
+// forgetUserNamespaces changes the snapshot n as if the user namespace records of some pods had been deleted.
+func forgetUserNamespaces(n *node.Snapshot, isRemoved func(uid string) bool) {
+	n.UserNamespaces.Lengths = maps.Clone(n.UserNamespaces.Lengths)
+	maps.DeleteFunc(n.UserNamespaces.Lengths, func(uid string, _ uint32) bool { return isRemoved(uid) })
 }
 
 // presumedRunning returns a stand-in for the observed pods of a node whose cgroups are not known. It presumes that

@@ -262,7 +262,7 @@ func areAllDamagedFiles(problems []Problem) bool {
 func subjectOf(p Problem) string {
 	isAboutStateFile := kubelet.KindOfName(p.File) != ""
 	switch {
-	case p.machineIsUnchanged:
+	case p.machineIsUnchanged, isOneOf(p.Problem, finding.UserNamespaceDamaged):
 		return "its state files"
 	case isOneOf(p.Problem, finding.CPUsChanged, finding.MemoryChanged, finding.NoCPUs):
 		return "the machine"

@@ -90,6 +90,7 @@ func (ch checker) checks() []checkRow {
 		{check: brokenLinkCheck{base}, findings: rows{finding.BrokenLink}},
 		{check: reservedCgroupCheck{base}, findings: rows{finding.ReservedCgroup}},
 		{check: emptyReservationCheck{base}, findings: rows{finding.ReservationEmpty}},
+		{check: userNamespaceCheck{base}, findings: rows{finding.UserNamespaceLength, finding.UserNamespaceDamaged}},
 		{check: deletedFileCheck{base}, findings: rows{finding.FileDeleted}},
 		{check: resizeCrashCheck{base}, findings: rows{finding.ResizeCrash}},
 	}

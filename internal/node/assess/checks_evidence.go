@@ -26,7 +26,7 @@ func (ch checker) evidence() evidence { return evidence{ch} }
 // gap returns what ckpt could not find out about the node, if that makes the outcome unknown or may hide more problems.
 // Otherwise it returns nil. Of several gaps, it returns the most basic one.
 func (e evidence) gap() *gap.Gap {
-	if g := cmp.Or(e.crashGap(), e.refusalGap(), e.missingEvidence(), e.limitGap(), e.reservedCgroupGap()); g != nil {
+	if g := cmp.Or(e.crashGap(), e.refusalGap(), e.missingEvidence(), e.limitGap(), e.reservedCgroupGap(), e.userNamespaceGap()); g != nil {
 		return g
 	}
 	// If pods are known to lose their assignments, further doubts about those pods add nothing.

@@ -10,6 +10,9 @@ var refusesCgroupV1 = kubelet.Span{From: "1.35"}
 // mergesEviction are the releases with mergeDefaultEvictionSettings.
 var mergesEviction = kubelet.Span{From: "1.33"}
 
+// usesIDsPerPod are the releases that use userNamespaces.idsPerPod. Kubelets 1.33 and 1.34 accept the field, but ignore it.
+var usesIDsPerPod = kubelet.Span{From: "1.35"}
+
 // checksGatesInDefaults are the releases that already apply the feature gates while they fill in defaults. They panic
 // on an invalid gate.
 var checksGatesInDefaults = kubelet.Span{From: "1.32"}

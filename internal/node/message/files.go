@@ -54,6 +54,13 @@ var damagedFile = Topic{Title: "A state file is damaged", Effect: Stops, Codes: 
 	Cause: "possibly memory_manager_state refers to a NUMA node or a kind of memory that it does not list, or the kubelet has a bug",
 	Codes: codes(finding.StartCrash, finding.FileRefused),
 }, {
+	ID: "user-namespace-damaged",
+	// A running kubelet prints the same errors for a pod, but without the first words.
+	Texts: []Text{"record pod mappings{}: invalid user namespace {}"},
+	Says:  "a pod's user namespace record is damaged",
+	Cause: "possibly a failing disk changed pods/UID/userns",
+	Codes: codes(finding.UserNamespaceDamaged),
+}, {
 	ID:    "file-unreadable",
 	Texts: []Text{restoring + "open {error}", restoring + "read {error}", "dra_manager_state: open {error}"},
 	Says:  "{file} cannot be read or written",
@@ -188,6 +195,12 @@ var changedConfig = Topic{Title: "The configuration has changed", Effect: Stops,
 	Says:  "the shared pool in cpu_manager_state is empty",
 	Cause: "pods likely have exclusive use of all CPUs that are not reserved",
 	Codes: codes(finding.SharedEmpty),
+}, {
+	ID:    "user-namespace-length",
+	Texts: []Text{"record pod mappings{}: wrong user namespace length {length}"},
+	Says:  "a pod has {length} user IDs, and the kubelet expects another number",
+	Cause: "possibly the release or userNamespaces.idsPerPod has changed; kubelets before 1.35 ignore that setting",
+	Codes: codes(finding.UserNamespaceLength),
 }}}
 
 var ignoredInput = Topic{Title: "The kubelet starts, but ignores something", Effect: Ignores, Entries: []Entry{{

@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -158,6 +159,15 @@ func (n *Node) LaunchWithFlags(flags, dropIn string) {
 		"var/lib/kubelet/kubeadm-flags.env": "KUBELET_KUBEADM_ARGS=\"" + flags + "\"\n",
 		"etc/kubelet.d/90-site.conf":        "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n" + dropIn + "\n",
 	}
+}
+
+// UserNamespaceFile returns the key in Files for the record of a pod's user namespace.
+func UserNamespaceFile(pod string) string { return "pods/" + pod + "/userns" }
+
+// RecordUserNamespace writes the kubelet's record for a pod with hostUsers: false and this number of IDs.
+func (n *Node) RecordUserNamespace(pod string, length int) {
+	mappings := fmt.Sprintf(`[{"hostId":1357774848,"containerId":0,"length":%d}]`, length)
+	n.Files[UserNamespaceFile(pod)] = []byte(`{"uidMappings":` + mappings + `,"gidMappings":` + mappings + `}`)
 }
 
 // Fix runs ckpt fix, after which the kubelet has to start.

@@ -299,6 +299,8 @@ var Situations = []Situation{
 		n.EnforceKubeReserved("/kube.slice/kube-daemons.slice")
 		n.AddCgroup("/kube.slice/kube-daemons.slice", "cpu", "memory")
 	}, ""},
+	{"A pod with more user IDs than the kubelet expects", func(n *Node) { n.RecordUserNamespace(CachePod, 131072) }, ""},
+	{"A damaged record of a user namespace", func(n *Node) { n.Files[UserNamespaceFile(CachePod)] = make([]byte, 141) }, ""},
 	{"A flag that is gone", func(n *Node) { n.LaunchWithFlags("--pod-infra-container-image=pause", "") }, ""},
 	{"A configuration that is not YAML", func(n *Node) { n.LaunchWithFlags("", "a: b: c") }, ""},
 	{"A kubelet that is not found", func(n *Node) {

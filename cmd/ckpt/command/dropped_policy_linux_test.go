@@ -1,0 +1,148 @@
+package command
+
+import (
+	"encoding/json"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+const (
+	settingsBack    = "settings back and check again"
+	unlessTurnedOff = "unless you meant to turn the static policy off, put this node's earlier " + settingsBack + ", instead of taking the next steps"
+	ifYouHaveThem   = "if you have the earlier settings, put those " + settingsBack + ", instead of taking the next steps"
+	copyOfKubeadm   = "kubeadm upgrade overwrites /var/lib/kubelet/config.yaml, and keeps the old file below /etc/kubernetes/tmp"
+)
+
+// drainedNode returns a kubeadm node without pods, whose files have both static policies.
+func drainedNode(t *testing.T) *fakenode.Node {
+	n := newFakeNode(t)
+	memory := kubelet.Judge(n.Files[fakenode.MemoryFile], kubelet.Options{FileName: fakenode.MemoryFile}).Content.(*kubelet.MemoryState)
+	n.MakeIdle()
+	memory.Entries = nil
+	for id, numa := range memory.MachineState {
+		numa.NumberOfAssignments, numa.Cells = 0, []int{id}
+		for _, table := range numa.MemoryMap {
+			table.Reserved, table.Free = 0, table.Allocatable
+		}
+	}
+	n.Encode(fakenode.MemoryFile, memory)
+	n.Encode(fakenode.CPUFile, &kubelet.CPUState{PolicyName: "static", DefaultCPUSet: "0-15"})
+	n.LaunchWithFlags("--v=2", "")
+	return n
+}
+
+func dropCPUPolicy(n *fakenode.Node) {
+	delete(n.Config, "cpuManagerPolicy")
+	delete(n.Config, "reservedSystemCPUs")
+}
+
+func dropMemoryPolicy(n *fakenode.Node) {
+	delete(n.Config, "memoryManagerPolicy")
+	delete(n.Config, "reservedMemory")
+}
+
+func withoutKubeadm(n *fakenode.Node) {
+	delete(n.Others, "var/lib/kubelet/kubeadm-flags.env")
+	n.Others[kubeletUnit] = "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml\n"
+}
+
+func changedNode(n *fakenode.Node, changes ...nodeChange) *fakenode.Node {
+	for _, change := range changes {
+		change(n)
+	}
+	return n
+}
+
+func TestDroppedPolicyThatTheStepsGiveUp(t *testing.T) {
+	for fields, changes := range map[string][]nodeChange{
+		"cpuManagerPolicy is":                          {dropCPUPolicy},
+		"memoryManagerPolicy is":                       {dropMemoryPolicy},
+		"cpuManagerPolicy and memoryManagerPolicy are": {dropCPUPolicy, dropMemoryPolicy},
+	} {
+		t.Run(fields, func(t *testing.T) {
+			t.Parallel()
+			root := withKubelet(t, changedNode(drainedNode(t), changes...), false)
+			for _, args := range []string{"", " --set maxPods=50", " --kubelet 1.36"} {
+				saysInOrder(t, "verify --root "+root+args, "fix    "+unlessTurnedOff+". "+copyOfKubeadm+"\n", "ckpt fix")
+			}
+			if _, out, _ := runCkpt("verify", "--root", root); strings.Count(out, settingsBack) != 1 {
+				t.Errorf("want the step once:\n%s", out)
+			}
+			says(t, "fix --yes --root "+root, exitGood, fields+" no longer set, so new pods will not be pinned as before", settingsBack, copyOfKubeadm)
+		})
+	}
+}
+
+func TestDroppedPolicyWithoutKubeadm(t *testing.T) {
+	drained := withKubelet(t, changedNode(drainedNode(t), dropCPUPolicy, withoutKubeadm), true)
+	saysInOrder(t, "verify --root "+drained, "fix    "+unlessTurnedOff+"\n", "ckpt fix")
+	saysNot(t, "fix --dry-run --root "+drained, "kubeadm")
+
+	pinned := withKubelet(t, changedNode(nodeWithUnit(t, ""), dropCPUPolicy, withoutKubeadm), true)
+	saysInOrder(t, "verify --root "+pinned, "fix    undo the change")
+}
+
+func TestDroppedPolicyThatTheStepsTurnOnAgain(t *testing.T) {
+	root := withKubelet(t, changedNode(nodeWithUnit(t, ""), dropCPUPolicy), true)
+	saysInOrder(t, "verify --root "+root, "fix    "+ifYouHaveThem+". "+copyOfKubeadm+"\n", "undo the change")
+
+	_, out, _ := runCkpt("verify", "--root", root, "-o", "json")
+	var answer struct{ Advice []struct{ Code, Do string } }
+	if err := json.Unmarshal([]byte(out), &answer); err != nil || len(answer.Advice) == 0 || !strings.HasPrefix(answer.Advice[0].Do, ifYouHaveThem) {
+		t.Errorf("want the advice in JSON to begin with the earlier settings: %v\n%s", err, out)
+	}
+}
+
+// The step replaces the later ones, which include the start.
+func TestDroppedPolicyAfterAStop(t *testing.T) {
+	n := changedNode(nodeWithUnit(t, "maxPods: 2"), dropCPUPolicy)
+	serviceNode(t, "activating auto-restart", func(usual *fakenode.Node) { *usual = *n })
+	saysInOrder(t, "verify --root host", "systemctl stop", ifYouHaveThem+". Then start the kubelet, unless the answer is bad", "undo the change")
+}
+
+func TestDroppedPolicyInACopyIsFixedThere(t *testing.T) {
+	root := withKubelet(t, changedNode(drainedNode(t), dropCPUPolicy), false)
+	if err := os.RemoveAll(root + "/proc/self"); err != nil {
+		t.Fatal(err)
+	}
+	saysInOrder(t, "verify "+root, unlessTurnedOff, "ckpt fix "+root)
+}
+
+func TestPolicyThatIsNotPutBack(t *testing.T) {
+	set := func(field, value string) nodeChange { return func(n *fakenode.Node) { n.Config[field] = value } }
+	launch := func(flags, dropIn string) nodeChange {
+		return func(n *fakenode.Node) { n.LaunchWithFlags(flags, dropIn) }
+	}
+	damageMemoryFile := func(n *fakenode.Node) { n.Files[fakenode.MemoryFile] = nil }
+	otherConfig := t.TempDir() + "/config.yaml"
+	setContent(t, otherConfig, "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n")
+	for title, c := range map[string]struct {
+		changes []nodeChange
+		args    string
+	}{
+		"none in the file":       {[]nodeChange{set("cpuManagerPolicy", "none")}, ""},
+		"none in a flag":         {[]nodeChange{dropCPUPolicy, launch("--cpu-manager-policy=none", "")}, ""},
+		"none in a drop-in":      {[]nodeChange{dropCPUPolicy, launch("", "cpuManagerPolicy: none")}, ""},
+		"a planned removal":      {nil, "--set cpuManagerPolicy=null"},
+		"--set confirms it":      {[]nodeChange{dropCPUPolicy}, "--set cpuManagerPolicy=none"},
+		"--config confirms it":   {[]nodeChange{dropCPUPolicy, dropMemoryPolicy}, "--config " + otherConfig},
+		"an unknown field":       {[]nodeChange{dropCPUPolicy, set("pinning", "static")}, ""},
+		"a damaged file":         {[]nodeChange{dropCPUPolicy, damageMemoryFile}, ""},
+		"a file for less memory": {[]nodeChange{dropCPUPolicy, func(n *fakenode.Node) { n.MemoryKiB[0] -= 4 }}, ""},
+		"damage behind a flag":   {[]nodeChange{dropCPUPolicy, damageMemoryFile, launch("--acme", "")}, ""},
+		"files that are unread":  {[]nodeChange{dropCPUPolicy, damageMemoryFile}, "--only cpu"},
+		"a policy that is new":   {[]nodeChange{func(n *fakenode.Node) { n.MakeIdle() }}, ""},
+	} {
+		t.Run(title, func(t *testing.T) {
+			t.Parallel()
+			args := " --root " + withKubelet(t, changedNode(drainedNode(t), c.changes...), false) + " " + c.args
+			saysInOrder(t, "verify"+args, "will not start", "ckpt fix")
+			saysNot(t, "verify"+args, settingsBack)
+			saysNot(t, "fix --dry-run"+args, settingsBack)
+		})
+	}
+}
