@@ -131,7 +131,7 @@ func peekForArchive(h *tar.Header, content io.Reader) (whole io.Reader, isArchiv
 // preferredPaths mark the files that ckpt is likely to need: a file whose path contains one of these strings. If a node does not
 // fit into memory, as with a full sos report, other files are dropped first. The list does not restrict what ckpt may read.
 var preferredPaths = []string{"/etc/", "/systemd/system/", "/bin/k", "/kubelet/config", "/kubeadm", "/config.json", "/checkpoint.json", "/cdi/",
-	"/proc/cpuinfo", "/proc/meminfo", "/sys/devices/system/", "/sys/fs/cgroup/", "/sos_commands/dpkg/", "/sos_commands/rpm/", "/userns"}
+	"/proc/cpuinfo", "/proc/meminfo", "/sys/devices/system/", "/sys/fs/cgroup/", "/sos_commands/dpkg/", "/sos_commands/rpm/"}
 
 // priorityOf returns the priority of an archive's member. When memory is short, members of a lower priority are dropped
 // first. State files, the log of ckpt fix and the manifest of ckpt collect have the highest priority. Configuration files

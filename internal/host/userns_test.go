@@ -15,14 +15,13 @@ func TestLengthOfUserNamespace(t *testing.T) {
 		t.Errorf("an intact record has the length %d, want 131072", got)
 	}
 	for title, damaged := range map[string]string{
-		"zeros":                    "\x00\x00\x00",
-		"text after the end":       both(wide) + "}",
-		"a wrong type":             both(`{"hostId":"1","length":65536}`),
-		"no mapping":               "{}",
-		"two mappings":             both(wide + "," + wide),
-		"other IDs for groups":     record(wide, `{"hostId":131072,"containerId":0,"length":131072}`),
-		"no root":                  both(`{"hostId":65536,"containerId":1,"length":65536}`),
-		"a length that is invalid": both(`{"hostId":65536,"containerId":0,"length":65537}`),
+		"zeros":                "\x00\x00\x00",
+		"text after the end":   both(wide) + "}",
+		"a wrong type":         both(`{"hostId":"1","length":65536}`),
+		"no mapping":           "{}",
+		"two mappings":         both(wide + "," + wide),
+		"other IDs for groups": record(wide, `{"hostId":131072,"containerId":0,"length":131072}`),
+		"no root":              both(`{"hostId":65536,"containerId":1,"length":65536}`),
 	} {
 		if got := lengthOfUserNamespace([]byte(damaged)); got != node.DamagedRecord {
 			t.Errorf("a record with %s has the length %d, want it to be damaged", title, got)

@@ -4,7 +4,7 @@ import "path"
 
 // UserNamespaces is what the kubelet has recorded about the IDs of pods with hostUsers: false.
 type UserNamespaces struct {
-	// Lengths has the number of IDs of each pod, by UID. It is DamagedRecord if no kubelet accepts the pod's record.
+	// Lengths has the number of IDs of each pod, by UID. It is DamagedRecord if the pod's record is not valid.
 	Lengths map[string]uint32
 	// Unread is the path of a record or directory that ckpt could not read, or "".
 	Unread string

@@ -2,8 +2,10 @@ package command
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -45,6 +47,9 @@ func dropMemoryPolicy(n *fakenode.Node) {
 	delete(n.Config, "reservedMemory")
 }
 
+// ownFlags name the configuration that withoutKubeadm gives a node.
+const ownFlags = "--kubelet-flags=--config=/var/lib/kubelet/config.yaml"
+
 func withoutKubeadm(n *fakenode.Node) {
 	delete(n.Others, "var/lib/kubelet/kubeadm-flags.env")
 	n.Others[kubeletUnit] = "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml\n"
@@ -72,6 +77,7 @@ func TestDroppedPolicyThatTheStepsGiveUp(t *testing.T) {
 			if _, out, _ := runCkpt("verify", "--root", root); strings.Count(out, settingsBack) != 1 {
 				t.Errorf("want the step once:\n%s", out)
 			}
+			says(t, "fix --dry-run --root "+root+" --only "+strings.TrimSuffix(strings.Fields(fields)[0], "ManagerPolicy"), exitBad, settingsBack)
 			says(t, "fix --yes --root "+root, exitGood, fields+" no longer set, so new pods will not be pinned as before", settingsBack, copyOfKubeadm)
 		})
 	}
@@ -81,6 +87,9 @@ func TestDroppedPolicyWithoutKubeadm(t *testing.T) {
 	drained := withKubelet(t, changedNode(drainedNode(t), dropCPUPolicy, withoutKubeadm), true)
 	saysInOrder(t, "verify --root "+drained, "fix    "+unlessTurnedOff+"\n", "ckpt fix")
 	saysNot(t, "fix --dry-run --root "+drained, "kubeadm")
+	for _, args := range []string{ownFlags, "--only cpu"} {
+		saysInOrder(t, "verify --root "+drained+" "+args, unlessTurnedOff)
+	}
 
 	pinned := withKubelet(t, changedNode(nodeWithUnit(t, ""), dropCPUPolicy, withoutKubeadm), true)
 	saysInOrder(t, "verify --root "+pinned, "fix    undo the change")
@@ -95,6 +104,27 @@ func TestDroppedPolicyThatTheStepsTurnOnAgain(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &answer); err != nil || len(answer.Advice) == 0 || !strings.HasPrefix(answer.Advice[0].Do, ifYouHaveThem) {
 		t.Errorf("want the advice in JSON to begin with the earlier settings: %v\n%s", err, out)
 	}
+}
+
+func TestDroppedPolicyWithAProblemBehindIt(t *testing.T) {
+	// This file fits only the earlier settings, so the guessed undo causes the problem.
+	strict := changedNode(nodeWithUnit(t, ""), dropCPUPolicy)
+	setSharedPool(strict, "9,11,13-15")
+	saysInOrder(t, "verify --root "+withKubelet(t, strict, false), ifYouHaveThem)
+
+	// With its settings back, the kubelet would start without the CPUs of a pod.
+	older := changedNode(nodeWithUnit(t, ""), dropCPUPolicy)
+	older.RemovePod(fakenode.CPUFile, fakenode.DPDKPod)
+	setSharedPool(older, "0-1,8-15")
+	saysNot(t, "verify --root "+withKubelet(t, older, false), settingsBack)
+
+	unread := withKubelet(t, changedNode(drainedNode(t), dropCPUPolicy), false)
+	deviceFile := unread + "/var/lib/kubelet/" + fakenode.DeviceFile
+	if err := errors.Join(os.Remove(deviceFile), syscall.Mkfifo(deviceFile, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	saysInOrder(t, "verify --root "+unread, "cpuManagerPolicy changed")
+	saysNot(t, "verify --root "+unread, settingsBack)
 }
 
 // The step replaces the later ones, which include the start.
@@ -118,24 +148,33 @@ func TestPolicyThatIsNotPutBack(t *testing.T) {
 		return func(n *fakenode.Node) { n.LaunchWithFlags(flags, dropIn) }
 	}
 	damageMemoryFile := func(n *fakenode.Node) { n.Files[fakenode.MemoryFile] = nil }
+	recordOtherPolicy := func(n *fakenode.Node) {
+		n.Encode(fakenode.CPUFile, &kubelet.CPUState{PolicyName: "dynamic", DefaultCPUSet: "0-15"})
+	}
+	withPolicyInUnit := func(n *fakenode.Node) {
+		withoutKubeadm(n)
+		n.Others[kubeletUnit] = strings.Replace(n.Others[kubeletUnit], "--config", "--cpu-manager-policy=static --reserved-cpus=0-1 --config", 1)
+	}
 	otherConfig := t.TempDir() + "/config.yaml"
 	setContent(t, otherConfig, "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n")
 	for title, c := range map[string]struct {
 		changes []nodeChange
 		args    string
 	}{
-		"none in the file":       {[]nodeChange{set("cpuManagerPolicy", "none")}, ""},
-		"none in a flag":         {[]nodeChange{dropCPUPolicy, launch("--cpu-manager-policy=none", "")}, ""},
-		"none in a drop-in":      {[]nodeChange{dropCPUPolicy, launch("", "cpuManagerPolicy: none")}, ""},
-		"a planned removal":      {nil, "--set cpuManagerPolicy=null"},
-		"--set confirms it":      {[]nodeChange{dropCPUPolicy}, "--set cpuManagerPolicy=none"},
-		"--config confirms it":   {[]nodeChange{dropCPUPolicy, dropMemoryPolicy}, "--config " + otherConfig},
-		"an unknown field":       {[]nodeChange{dropCPUPolicy, set("pinning", "static")}, ""},
-		"a damaged file":         {[]nodeChange{dropCPUPolicy, damageMemoryFile}, ""},
-		"a file for less memory": {[]nodeChange{dropCPUPolicy, func(n *fakenode.Node) { n.MemoryKiB[0] -= 4 }}, ""},
-		"damage behind a flag":   {[]nodeChange{dropCPUPolicy, damageMemoryFile, launch("--acme", "")}, ""},
-		"files that are unread":  {[]nodeChange{dropCPUPolicy, damageMemoryFile}, "--only cpu"},
-		"a policy that is new":   {[]nodeChange{func(n *fakenode.Node) { n.MakeIdle() }}, ""},
+		"none in the file":          {[]nodeChange{set("cpuManagerPolicy", "none")}, ""},
+		"none in a flag":            {[]nodeChange{dropCPUPolicy, launch("--cpu-manager-policy=none", "")}, ""},
+		"none in a drop-in":         {[]nodeChange{dropCPUPolicy, launch("", "cpuManagerPolicy: none")}, ""},
+		"a planned removal":         {nil, "--set cpuManagerPolicy=null"},
+		"--set confirms it":         {[]nodeChange{dropCPUPolicy}, "--set cpuManagerPolicy=none"},
+		"--config confirms it":      {[]nodeChange{dropCPUPolicy, dropMemoryPolicy}, "--config " + otherConfig},
+		"an unknown field":          {[]nodeChange{dropCPUPolicy, set("pinning", "static")}, ""},
+		"a damaged file":            {[]nodeChange{dropCPUPolicy, damageMemoryFile}, ""},
+		"a file for less memory":    {[]nodeChange{dropCPUPolicy, func(n *fakenode.Node) { n.MemoryKiB[0] -= 4 }}, ""},
+		"damage behind a flag":      {[]nodeChange{dropCPUPolicy, damageMemoryFile, launch("--acme", "")}, ""},
+		"files that are unread":     {[]nodeChange{dropCPUPolicy, damageMemoryFile}, "--only cpu"},
+		"a file for another policy": {[]nodeChange{dropCPUPolicy, recordOtherPolicy}, ""},
+		"a damaged record":          {[]nodeChange{dropCPUPolicy, func(n *fakenode.Node) { n.Files[recordOfCache] = []byte("{") }}, ""},
+		"a flag that is left out":   {[]nodeChange{dropCPUPolicy, withPolicyInUnit}, ownFlags},
 	} {
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()

@@ -175,7 +175,7 @@ func TestKubeadmUpgradeComesBeforeStaticPodsStop(t *testing.T) {
 
 // No later step gets the old kubelet running, so kubeadm upgrade cannot come first if that kubelet needs a repair.
 func TestKubeadmUpgradeBesideAKubeletThatIsDown(t *testing.T) {
-	const repairFirst, upgradeFirst = "repair the node for its installed release instead, and upgrade once the old kubelet is running", "run it first"
+	const repairFirst, upgradeFirst = "skip the next steps, and repair the node for its installed release", "run it first"
 	for title, c := range map[string]struct {
 		state     string
 		isDamaged bool

@@ -69,7 +69,7 @@ func TestUserNamespaceThatTheKubeletAccepts(t *testing.T) {
 func TestUserNamespaceWithAWrongLength(t *testing.T) {
 	const (
 		undo   = "fix    undo the change: in /var/lib/kubelet/config.yaml under userNamespaces set idsPerPod: "
-		goBack = "fix    go back to the release and settings with which the kubelet last ran, and drain the node before"
+		goBack = "fix    go back to the release and settings with which the kubelet last ran. If you change them again later, drain"
 	)
 	for title, c := range map[string]struct {
 		release              string
@@ -81,6 +81,7 @@ func TestUserNamespaceWithAWrongLength(t *testing.T) {
 		"the same without a kubelet":    {"1.35", wideIDs, 0, false, "", undo + "131072"},
 		"an added setting":              {"1.35", defaultIDs, wideIDs, true, "", undo + "65536"},
 		"a planned setting":             {"1.35", defaultIDs, 0, true, "--set userNamespaces.idsPerPod=131072", "kubectl drain"},
+		"a planned removal":             {"1.35", wideIDs, wideIDs, true, "--set userNamespaces=null", "kubectl drain"},
 		"an upgrade to 1.35":            {"1.34", defaultIDs, wideIDs, true, "--kubelet next", "set idsPerPod: 65536"},
 		"a planned rollback":            {"1.35", wideIDs, wideIDs, true, "--kubelet 1.34", "kubectl drain"},
 		"a rollback before the restart": {"1.34", wideIDs, wideIDs, true, "", "kubectl drain"},
@@ -113,6 +114,28 @@ func TestIDsPerPodThatNoRecordRefuses(t *testing.T) {
 	n := isolatedNode(t, "1.35", defaultIDs, 0)
 	delete(n.Files, recordOfCache)
 	says(t, "verify --set userNamespaces.idsPerPod=131072 --root "+withKubelet(t, n, true), exitUndecided)
+}
+
+func TestUserNamespaceLengthThatIsNotJudged(t *testing.T) {
+	saysNot(t, "verify --root "+withKubelet(t, isolatedNode(t, "1.36", wideIDs, wideIDs-2), true), "user IDs") // the setting is invalid
+
+	n := isolatedNode(t, "1.36", wideIDs, 0)
+	says(t, "verify --only cpu --root "+withKubelet(t, n, true), exitGood)
+	n.Config = nil
+	says(t, "verify --root "+withKubelet(t, n, true), exitUndecided)
+}
+
+func TestDamagedUserNamespaceOfAPodThatDoesNotRun(t *testing.T) {
+	rebooted := newFakeNode(t)
+	afterBoot(rebooted)
+	rebooted.Files[recordOfCache] = []byte("{")
+	podIsGone := isolatedNode(t, "1.36", defaultIDs, 0)
+	podIsGone.Files[fakenode.UserNamespaceFile(fakenode.UPFPod)] = []byte("{")
+	for _, n := range []*fakenode.Node{rebooted, podIsGone} {
+		line := "verify --root " + withKubelet(t, n, false)
+		saysInOrder(t, line, "sudo rm")
+		saysNot(t, line, "recreate")
+	}
 }
 
 func TestDamagedUserNamespace(t *testing.T) {

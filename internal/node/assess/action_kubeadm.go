@@ -54,8 +54,8 @@ func unlessKubeadmRemovesFlag(n *node.Snapshot, remove Action, hasFailed bool) A
 	if isKubeadmsFlag && awaitsUpgrade && mayUseKubeadmUpgrade(n) {
 		instead := "run it first, while the old kubelet is running, because the upgrade to 1.35 removes the flag"
 		if hasFailed {
-			instead = "repair the node for its installed release instead, and upgrade once the old kubelet is running. " +
-				"The upgrade to 1.35 removes the flag"
+			instead = "skip the next steps, and repair the node for its installed release: run ckpt verify without --kubelet. " +
+				"Upgrade once the old kubelet is running, because the upgrade to 1.35 removes the flag"
 		}
 		remove.Text = "if you use kubeadm upgrade, " + instead + ". Otherwise, " + remove.Text
 		remove.when = draining // kubeadm needs the control plane, whose static pods a later step may stop

@@ -2,6 +2,7 @@ package assess
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -34,13 +35,14 @@ func (ch userNamespaceCheck) find() (found []problem.Problem) {
 		return nil
 	}
 	expected, _ := ch.settings().IDsPerPod()
+	refusesSetting := slices.ContainsFunc(ch.startProblems(), func(p problem.Problem) bool { return p.Field == config.IDsPerPodField })
 	var damaged, wrong []startup.Holder
 	var lengths []string
 	for uid, length := range sorted.All(n.UserNamespaces.Lengths) {
 		switch {
 		case length == node.DamagedRecord:
 			damaged = append(damaged, startup.Holder{Pod: uid})
-		case int64(length) != expected && ch.knowsSettings():
+		case int64(length) != expected && ch.knowsSettings() && !refusesSetting:
 			wrong = append(wrong, startup.Holder{Pod: uid})
 			lengths = addOnce(lengths, fmt.Sprint(length))
 		}
@@ -77,14 +79,14 @@ func (ch userNamespaceCheck) candidates(p problem.Problem) (all []candidate) {
 	if isOneOf(p, finding.UserNamespaceDamaged) {
 		return []candidate{ch.deletingRecords(p.Pods)}
 	}
-	if _, isFixed := ch.settings().IDsPerPod(); !isFixed {
+	if _, isFixed := ch.settings().IDsPerPod(); !isFixed && !ch.asksAbout("userNamespaces") {
 		recorded := fmt.Sprint(ch.Node.UserNamespaces.Lengths[p.Pods[0].Pod])
 		all = append(all, ch.command.undoing(p.Field+"="+p.Is, ch.edit.set(p.Field, recorded)))
 	}
 	if mayDrain := ch.Planned || ch.Node.Kubelet.Running; mayDrain {
 		all = append(all, ch.evict.candidates(p.Pods)...)
 	}
-	const goBack = "go back to the release and settings with which the kubelet last ran, and drain the node before you change them again"
+	const goBack = "go back to the release and settings with which the kubelet last ran. If you change them again later, drain the node first"
 	return append(all, givingUp(Action{Kind: Manual, Text: goBack}))
 }
 
@@ -99,7 +101,11 @@ func (ch userNamespaceCheck) deletingRecords(pods []startup.Holder) candidate {
 	})
 	remove.Text = ch.whereToStep(atFiles) + command
 	remove.when = editing // ckpt fix needs a kubelet that can start
-	actions := append([]Action{remove}, ch.evict.recreateEach(filter(pods, ch.mayRun))...)
+	inUse := filter(pods, func(h startup.Holder) bool { return ch.mayRun(h) && !ch.evict.podBeforeActions(h.Pod).AwaitsStart })
+	if len(inUse) > 0 {
+		remove.note = "a pod that runs without its record has to be recreated, because another pod could get the same IDs"
+	}
+	actions := append([]Action{remove}, ch.evict.recreateEach(inUse)...)
 	if ch.Node.Kubelet.Running { // it still knows the IDs, so the pods are recreated without a restart, or before one
 		for i := range actions {
 			actions[i].when = recovering

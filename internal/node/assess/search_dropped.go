@@ -6,8 +6,10 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // A policy is dropped if its state file records the static policy, and no flag or file sets the field any more. A tool has then
@@ -15,8 +17,13 @@ import (
 
 // isDroppedPolicy reports whether p is about a dropped policy, and not about a change that the user asks about.
 func isDroppedPolicy(s *Scenario, p problem.Problem) bool {
-	wasStatic := isOneOf(p, finding.PolicyChanged) && p.Was == pinningPolicies[p.File].on
-	return wasStatic && !s.Node.OwnSource.Sets(p.Field) && !s.asksAbout(p.Field) && s.Node.Overridden == nil
+	n := s.Node
+	if wasStatic := isOneOf(p, finding.PolicyChanged) && p.Was == pinningPolicies[p.File].on; !wasStatic {
+		return false
+	}
+	isSameFile := func(a, b config.File) bool { return a.Name == b.Name }
+	asksAboutOtherFiles := n.Overridden != nil && !slices.EqualFunc(n.OwnSource.Files(), n.OverriddenSource.Files(), isSameFile)
+	return !n.OwnSource.Sets(p.Field) && !n.OverriddenSource.Sets(p.Field) && !s.asksAbout(p.Field) && !asksAboutOtherFiles
 }
 
 // policiesToPutBack returns the state files whose policy is dropped, if the earlier settings are the best cure for them.
@@ -24,17 +31,19 @@ func (t *trial) policiesToPutBack() (files []string) {
 	unchanged := t.search.node
 	n := unchanged.Node
 	// A failing kubelet starts as soon as it has its settings back, so no other state file may need a repair.
-	if hasUnreadFiles := n.Gaps.Has(gap.StateFile) || (n.Only != "" && !n.Kubelet.Running); hasUnreadFiles {
+	hasBrokenFile := slices.ContainsFunc(startup.StateFiles, func(f startup.StateFile) bool { return n.IsBroken(f.Name) })
+	skipsFiles := n.Only != "" && !unchanged.plansFix // ckpt fix reads all files
+	if hasBrokenFile || n.Gaps.Has(gap.StateFile) || (skipsFiles && !n.Kubelet.Running) {
 		return nil
 	}
 	for _, o := range t.met {
-		followsFromPlan := o.at != unchanged && o.Stops && !n.IsBroken(o.File)
+		followsFromPlan := o.at != unchanged && o.Stops
 		switch {
 		case slices.ContainsFunc(o.at.problems(), isUnknownField): // the field may be a misspelt policy
 			return nil
 		case isDroppedPolicy(unchanged.Scenario, o.Problem):
 			files = append(files, o.File)
-		case kubelet.KindOfName(o.File) != "" && !followsFromPlan:
+		case kubelet.KindOfName(o.File) != "" && !followsFromPlan, isOneOf(o.Problem, finding.UserNamespaceDamaged):
 			return nil
 		}
 	}

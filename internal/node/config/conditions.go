@@ -105,7 +105,7 @@ func hasGracePeriod(s setting) bool {
 }
 
 // isWholeBlocks reports whether a number of user IDs is a multiple of 65536, as the kubelet demands.
-func isWholeBlocks(s setting) bool { return int64(s.number())%IDBlock == 0 }
+func isWholeBlocks(s setting) bool { return int64(s.number())%idBlock == 0 }
 
 // isPreviousRelease reports whether the value names the minor release before the kubelet's own.
 func isPreviousRelease(s setting) bool { return s.text() == previousRelease(s) }

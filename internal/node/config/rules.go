@@ -152,9 +152,9 @@ var rules = [...][]rule{
 		refuse("failCgroupV1", all(isSet, onCgroupV1), refusesV1+"in maintenance mode").until("1.34"),
 		refuse("failCgroupV1", all(isSet, onCgroupV1), refusesV1+"unsupported and will be removed in a future release").from("1.35"),
 		refuse("singleProcessOOMKill", all(not(isSet), onCgroupV1), invalid+"{name} must not be explicitly set to false when using cgroup v1"),
-		refuse(IDsPerPodField, below(IDBlock), invalid+"{name} must not be less than 65536"),
-		refuse(IDsPerPodField, all(above(IDBlock), not(isWholeBlocks)), invalid+"{name} must be a multiple of 65536"),
-		refuse(IDsPerPodField, all(above[int64](math.MaxUint32), isWholeBlocks), invalid+"{name} must not be more than 4294967295"),
+		refuse(idsPerPod, below(idBlock), invalid+"{name} must not be less than 65536"),
+		refuse(idsPerPod, all(above(idBlock), not(isWholeBlocks)), invalid+"{name} must be a multiple of 65536"),
+		refuse(idsPerPod, all(above[int64](math.MaxUint32), isWholeBlocks), invalid+"{name} must not be more than 4294967295"),
 		refuse("showHiddenMetricsForVersion", all(isSet, not(isPreviousRelease)),
 			"--show-hidden-metrics-for-version must be omitted or have the value '{previous}'. Only the previous minor version is allowed").until("1.35"),
 		refuse("showHiddenMetricsForVersion", all(isSet, not(isPreviousRelease)), `invalid {name}: {name}: Invalid value: "{}": `+
@@ -207,6 +207,7 @@ const (
 	restartPeriod = "crashLoopBackOff.maxContainerRestartPeriod"
 	pullPolicy    = "imagePullCredentialsVerificationPolicy"
 	pullAllowlist = "preloadedImagesVerificationAllowlist"
+	idsPerPod     = "userNamespaces.idsPerPod"
 	samplingRate  = "tracing.samplingRatePerMillion"
 	protection    = "memoryReservationPolicy"
 
@@ -226,6 +227,8 @@ const (
 	noRun             = "failed to run Kubelet: "
 	noKubelet         = noRun + "failed to create kubelet: "
 
+	// idBlock is the number of user IDs of which idsPerPod must be a multiple.
+	idBlock       = 1 << 16
 	keyAlgorithms = "ECDSA-P256 ECDSA-P384 RSA-2048 RSA-3072 RSA-4096 ML-DSA-44 ML-DSA-65 ML-DSA-87"
 	// cipherSuites are those of Go's crypto/tls, and two older names.
 	cipherSuites = "TLS_AES_128_GCM_SHA256 TLS_AES_256_GCM_SHA384 TLS_CHACHA20_POLY1305_SHA256 TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256 TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384 TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305 TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256 TLS_ECDHE_ECDSA_WITH_RC4_128_SHA TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256 TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384 TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305 TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256 TLS_ECDHE_RSA_WITH_RC4_128_SHA TLS_RSA_WITH_3DES_EDE_CBC_SHA TLS_RSA_WITH_AES_128_CBC_SHA TLS_RSA_WITH_AES_128_CBC_SHA256 TLS_RSA_WITH_AES_128_GCM_SHA256 TLS_RSA_WITH_AES_256_CBC_SHA TLS_RSA_WITH_AES_256_GCM_SHA384 TLS_RSA_WITH_RC4_128_SHA"
