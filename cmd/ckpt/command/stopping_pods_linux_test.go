@@ -50,9 +50,7 @@ func withoutStaticPod(t *testing.T, release, successor string) *fakenode.Node {
 
 // afterChange returns the root of the node n, after a shell command has run among the manifests of its running kubelet.
 func afterChange(t *testing.T, n *fakenode.Node, command string) (root string) {
-	root = socketDir(t)
-	n.Write(root)
-	startKubelet(t, root)
+	root = withKubelet(t, n, true)
 	runAmongManifests(t, root, command)
 	return root
 }

@@ -57,10 +57,7 @@ func TestUserNamespaceThatTheKubeletAccepts(t *testing.T) {
 	} {
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()
-			n := isolatedNode(t, c.release, c.recorded, c.configured)
-			for _, change := range c.changes {
-				change(n)
-			}
+			n := changedNode(isolatedNode(t, c.release, c.recorded, c.configured), c.changes...)
 			says(t, "verify --root "+withKubelet(t, n, true), exitGood)
 		})
 	}

@@ -43,22 +43,24 @@ func mayUseKubeadmUpgrade(n *node.Snapshot) bool {
 	return n.UsesKubeadm() && !strings.HasPrefix(n.Kubelet.Binary, "/var/lib/minikube/")
 }
 
-// unlessKubeadmRemovesFlag adds a condition to the removal of an unknown flag, if kubeadm upgrade removes that flag itself. The
-// edit can then do harm: the flag is often the only one in its file, and kubeadm 1.35.0 fails on a file without flags.
-//
-// Only the upgrade to 1.35 removes the flag, so a node that already has that release needs the edit in any case. hasFailed is
-// set if the installed kubelet cannot run without a repair.
-func unlessKubeadmRemovesFlag(n *node.Snapshot, remove Action, hasFailed bool) Action {
+// kubeadmRemovesFlag reports whether kubeadm upgrade removes the same flag as the action remove. Only the upgrade to 1.35 does, so
+// a node that already has that release needs the edit in any case.
+func kubeadmRemovesFlag(n *node.Snapshot, remove Action) bool {
 	isKubeadmsFlag := remove.Flag == "--pod-infra-container-image" && remove.File == node.KubeadmFlags
 	awaitsUpgrade := kubelet.Span{To: "1.34"}.Has(n.Kubelet.Minor())
-	if isKubeadmsFlag && awaitsUpgrade && mayUseKubeadmUpgrade(n) {
-		instead := "run it first, while the old kubelet is running, because the upgrade to 1.35 removes the flag"
-		if hasFailed {
-			instead = "skip the next steps, and repair the node for its installed release: run ckpt verify without --kubelet. " +
-				"Upgrade once the old kubelet is running, because the upgrade to 1.35 removes the flag"
-		}
-		remove.Text = "if you use kubeadm upgrade, " + instead + ". Otherwise, " + remove.Text
-		remove.when = draining // kubeadm needs the control plane, whose static pods a later step may stop
+	return isKubeadmsFlag && awaitsUpgrade && mayUseKubeadmUpgrade(n)
+}
+
+// leavingFlagToKubeadm tells the users of kubeadm upgrade not to remove the flag themselves. Their edit can do harm: the flag is
+// often the only one in its file, and kubeadm 1.35.0 fails on a file without flags. needsRepair is set if the installed kubelet
+// has to be repaired before it can run.
+func leavingFlagToKubeadm(remove Action, needsRepair bool) Action {
+	upgrade := "run it first, while the old kubelet is running"
+	if needsRepair {
+		upgrade = "skip the next steps, and repair the node for its installed release: run ckpt verify without --kubelet. " +
+			"Upgrade once the old kubelet is running"
 	}
+	remove.Text = "if you use kubeadm upgrade, " + upgrade + ", because the upgrade to 1.35 removes the flag. Otherwise, " + remove.Text
+	remove.when = draining // kubeadm needs the control plane, whose static pods a later step may stop
 	return remove
 }

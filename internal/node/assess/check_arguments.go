@@ -85,7 +85,11 @@ func (ch refusedArgumentCheck) candidates(p problem.Problem) []candidate {
 		return []candidate{changing(ch.edit.choosingArgument(edit("correct "+arg, dropArg)))}
 	}
 	// The flag is unknown. If a known one is similar, renaming it is better than removing it.
-	remove := unlessKubeadmRemovesFlag(ch.Node, edit("remove "+arg, dropArg), ch.installedKubeletHasFailed())
+	remove := edit("remove "+arg, dropArg)
+	if n := ch.Node; kubeadmRemovesFlag(n, remove) {
+		needsRepair := !n.Kubelet.Running && (n.Kubelet.Outage.IsFailure() || ch.installedKubeletStops())
+		remove = leavingFlagToKubeadm(remove, needsRepair)
+	}
 	meant := config.SuggestFlag(ch.Start.Release, arg)
 	if meant == "" {
 		return []candidate{changing(remove)}

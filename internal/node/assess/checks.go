@@ -154,13 +154,10 @@ func (ch checker) stops() bool {
 	return slices.ContainsFunc(decisiveProblems(ch.problems()), func(p problem.Problem) bool { return p.Stops })
 }
 
-// installedKubeletHasFailed reports whether the node's own kubelet is not running, and has failed or would fail.
-func (ch checker) installedKubeletHasFailed() bool {
-	if ch.Node.Kubelet.Running {
-		return false
-	}
+// installedKubeletStops is like stops, but for the node's own release and settings. It is false if they cannot be simulated.
+func (ch checker) installedKubeletStops() bool {
 	installed := ch.installedScenario()
-	return ch.Node.Kubelet.Outage.IsFailure() || (installed != nil && newChecker(installed).stops())
+	return installed != nil && newChecker(installed).stops()
 }
 
 // harmfulProblems returns the problems that make the outcome bad. After a simulated eviction, it leaves out losses that

@@ -126,8 +126,7 @@ func (x *search) mayRestartByItself() bool {
 	case n.Kubelet.Outage.IsFailure(), n.Live && n.HasOtherSettings():
 		return true
 	case ch.Planned:
-		installed := ch.installedScenario()
-		return installed != nil && newChecker(installed).stops()
+		return ch.installedKubeletStops()
 	}
 	return ch.stops()
 }
