@@ -240,9 +240,9 @@ func (ev evictor) changeRequests(pods []startup.Holder) Action {
 	return a
 }
 
-// removePods changes the snapshot n as if the kubelet had stopped some pods. isRemoved selects them by UID. They
-// lose their user namespace records, and their entries in cpu_manager_state. The other files may keep their entries until the
-// next pod is admitted.
+// removePods changes the snapshot n as if the kubelet had stopped some pods. isRemoved selects them by UID. The pods
+// lose their user namespace records, and their entries in cpu_manager_state. The other files may list the pods until the next
+// pod is admitted.
 func (ev evictor) removePods(n *node.Snapshot, isRemoved func(uid string) bool) {
 	if !n.Running.ListsAllPods() { // the simulation needs a list from which to remove the pods
 		n.Running = presumedRunning(ev.original().pods())

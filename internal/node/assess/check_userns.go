@@ -20,7 +20,7 @@ type userNamespaceCheck struct{ baseCheck }
 // readsUserNamespaces reports whether the question is about the whole node, and its kubelet is known to read the records.
 func (ch checker) readsUserNamespaces() bool {
 	const gate = "UserNamespacesSupport"
-	isAlwaysOn := config.GateOn(ch.Start.Release, gate, map[string]bool{gate: false})
+	isAlwaysOn := config.GateOn(ch.Start.Release, gate, map[string]bool{gate: false}) // a locked gate ignores this value
 	return ch.Node.Only == "" && (isAlwaysOn || (ch.knowsSettings() && ch.settings().GateOn(gate)))
 }
 
@@ -106,7 +106,8 @@ func (ch userNamespaceCheck) deletingRecords(pods []startup.Holder) candidate {
 		remove.note = "a pod that runs without its record has to be recreated, because another pod could get the same IDs"
 	}
 	actions := append([]Action{remove}, ch.evict.recreateEach(inUse)...)
-	if ch.Node.Kubelet.Running { // it still knows the IDs, so the pods are recreated without a restart, or before one
+	// A running kubelet still knows the IDs, and forgets them when it restarts. So the pods are recreated first.
+	if ch.Node.Kubelet.Running {
 		for i := range actions {
 			actions[i].when = recovering
 		}

@@ -26,18 +26,18 @@ func isDroppedPolicy(s *Scenario, p problem.Problem) bool {
 	return !n.OwnSource.Sets(p.Field) && !n.OverriddenSource.Sets(p.Field) && !s.asksAbout(p.Field) && !asksAboutOtherFiles
 }
 
-// policiesToPutBack returns the state files whose policy is dropped, if the earlier settings are the best cure for them.
+// policiesToPutBack returns the state files whose policy is dropped. It returns none if another state file may need a repair,
+// because a failing kubelet would start as soon as it had its settings back.
 func (t *trial) policiesToPutBack() (files []string) {
 	unchanged := t.search.node
 	n := unchanged.Node
-	// A failing kubelet starts as soon as it has its settings back, so no other state file may need a repair.
 	hasBrokenFile := slices.ContainsFunc(startup.StateFiles, func(f startup.StateFile) bool { return n.IsBroken(f.Name) })
 	skipsFiles := n.Only != "" && !unchanged.plansFix // ckpt fix reads all files
 	if hasBrokenFile || n.Gaps.Has(gap.StateFile) || (skipsFiles && !n.Kubelet.Running) {
 		return nil
 	}
 	for _, o := range t.met {
-		followsFromPlan := o.at != unchanged && o.Stops
+		followsFromPlan := o.at != unchanged && o.Stops // for example, a file may not fit a setting that the plan has guessed
 		switch {
 		case slices.ContainsFunc(o.at.problems(), isUnknownField): // the field may be a misspelt policy
 			return nil

@@ -34,7 +34,7 @@ type solution struct {
 	routineRisks []problem.Problem
 	// keepsUnknownFields is set if the configuration has unknown fields that the actions do not correct.
 	keepsUnknownFields bool
-	// droppedPolicies are the state files whose static policy has vanished from the settings, if putting those back is advisable.
+	// droppedPolicies are the state files for which the operator should put the earlier settings back. See policiesToPutBack.
 	droppedPolicies []string
 	// adaptsFileToEdit is set if the actions change a setting on the node, and then adapt a state file to it.
 	adaptsFileToEdit bool

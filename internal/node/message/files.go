@@ -55,7 +55,7 @@ var damagedFile = Topic{Title: "A state file is damaged", Effect: Stops, Codes: 
 	Codes: codes(finding.StartCrash, finding.FileRefused),
 }, {
 	ID: "user-namespace-damaged",
-	// A running kubelet prints the same errors for a pod, but without the first words.
+	// Only a starting kubelet prints "record pod mappings". A running kubelet logs the same error for one pod, and goes on.
 	Texts: []Text{"record pod mappings{}: invalid user namespace {}"},
 	Says:  "a pod's user namespace record is damaged",
 	Cause: "possibly a failing disk changed pods/UID/userns",
