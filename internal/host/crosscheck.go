@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -124,8 +125,18 @@ func (ch crossChecker) missingSetting() string {
 		return "cpuManagerPolicy"
 	case cfg.StaticMemory() && !hadStaticMemory && ch.existsAfterCheckByTalos(startup.MemoryManagerState):
 		return "memoryManagerPolicy"
+	case !ch.snap.Live && ch.hasRecordOfOtherLength(cfg) && !ch.snap.Source.Sets("userNamespaces"):
+		return config.IDsPerPodField
 	}
 	return ""
+}
+
+// hasRecordOfOtherLength reports whether the kubelet refuses the record of a user namespace that another idsPerPod would allow.
+func (ch crossChecker) hasRecordOfOtherLength(cfg config.Effective) bool {
+	expected, isFixed := cfg.IDsPerPod()
+	isOther := func(length uint32) bool { return length != node.DamagedRecord && int64(length) != expected }
+	lengths := slices.Collect(maps.Values(ch.snap.UserNamespaces.Lengths))
+	return !isFixed && cfg.GateOn(config.GateUserNamespaces) && slices.ContainsFunc(lengths, isOther)
 }
 
 // existsAfterCheckByTalos reports whether a state file exists although Talos has finished its check. Talos would have deleted a

@@ -123,6 +123,7 @@ func (r *reader) findLaunch() launch.Result {
 	if file := config.NewLine(found.Args.Strings()).Kubeconfig; path.IsAbs(file) && host.Exists(file) {
 		found.Kubeconfig = file
 	}
+	r.unmaskedLaunch = found
 	return r.maskLaunch(found)
 }
 

@@ -46,6 +46,8 @@ func (r *reader) readManifest() error {
 	}
 	m.Facts.Launch.Sanitise()                     // the archive may come from anybody
 	m.Facts.Launch = r.maskLaunch(m.Facts.Launch) // an older ckpt masked less
+	m.Facts.Credentials.Dir = secret.Path(m.Facts.Credentials.Dir)
+	m.Facts.Credentials.MissingKubeconfig = secret.Path(m.Facts.Credentials.MissingKubeconfig)
 	for file, checkpoint := range m.Facts.Drivers {
 		m.Facts.Drivers[file] = r.opts.maskDriver(checkpoint, checkpoint.Driver)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/host/manifest"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -196,6 +197,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	}
 	r.snap.ReservedCgroups = recordOrReplay(r, &r.facts.Cgroups, cgroupReader{r.snap, r.files, r.opts}.readReservedCgroups)
 	r.snap.UserNamespaces = recordOrReplay(r, &r.facts.UserNamespaces, r.readUserNamespaces)
+	r.readPrerequisites()
 	r.readAcceptedLosses()
 	r.readResealed()
 	r.snap.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, func() (found startup.PluginSockets) {
@@ -324,6 +326,8 @@ type reader struct {
 	opts  Options
 	files nodeFiles
 	facts manifest.Facts
+	// unmaskedLaunch has the paths that masking removes from the kubelet's flags. It is empty for a collected node.
+	unmaskedLaunch launch.Result
 	// loggedPods are the pods in /var/log/pods, by UID. podList is the content of the file Options.Pods, or nil.
 	loggedPods map[string]node.Pod
 	podList    *podList

@@ -4,15 +4,19 @@ import (
 	"encoding/json"
 	"path"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
-// readUserNamespaces reads the record in each pod's directory, as a starting kubelet does.
+// readUserNamespaces reads the kubelet's range of IDs and the record in each pod's directory, as a starting kubelet does.
 func (r *reader) readUserNamespaces() (found node.UserNamespaces) {
-	found.Lengths = map[string]uint32{}
+	found.Lengths, found.FirstIDs = map[string]uint32{}, map[string]uint32{}
 	dir := path.Join(r.snap.Dir, "pods")
 	uids, err := r.files.names(dir)
 	if err != nil && !input.IsAbsent(err) {
@@ -26,22 +30,51 @@ func (r *reader) readUserNamespaces() (found node.UserNamespaces) {
 		case err != nil:
 			found.Unread = secret.Path(file)
 		default:
-			found.Lengths[uid] = lengthOfUserNamespace(record)
+			found.FirstIDs[uid], found.Lengths[uid] = parseUserNamespace(record)
 		}
 	}
 	if len(found.Lengths) == 0 {
-		found.Lengths = nil // so that ckpt collect omits the fact
+		found.Lengths, found.FirstIDs = nil, nil // so that ckpt collect omits the fact
+	}
+	if launch.IsInstalled(launchHost{files: r.files}, "getsubids") {
+		passwd, _ := r.files.readFile("/etc/passwd")
+		subuid, _ := r.files.readFile("/etc/subuid")
+		found.Range = rangeOfKubelet(string(passwd), string(subuid))
 	}
 	return found
 }
 
-// lengthOfUserNamespace returns the number of IDs in a pod's record, or node.DamagedRecord if the record is not valid.
-func lengthOfUserNamespace(record []byte) uint32 {
+// parseUserNamespace returns the first ID and the number of IDs in a pod's record. The number is node.DamagedRecord if the record is
+// not valid.
+func parseUserNamespace(record []byte) (first, length uint32) {
 	type mapping struct{ HostID, ContainerID, Length uint32 }
 	var ids struct{ UIDMappings, GIDMappings []mapping }
 	err := json.Unmarshal(record, &ids)
 	if err != nil || len(ids.UIDMappings) != 1 || !slices.Equal(ids.UIDMappings, ids.GIDMappings) || ids.UIDMappings[0].ContainerID != 0 {
-		return node.DamagedRecord
+		return 0, node.DamagedRecord
 	}
-	return ids.UIDMappings[0].Length
+	return ids.UIDMappings[0].HostID, ids.UIDMappings[0].Length
+}
+
+// rangeOfKubelet returns the range that /etc/subuid gives the user kubelet. It returns nil unless /etc/passwd has that user, and
+// /etc/subuid has exactly one valid line for it.
+func rangeOfKubelet(passwd, subuid string) *config.IDRange {
+	if !strings.Contains("\n"+passwd, "\nkubelet:") {
+		return nil
+	}
+	var ranges []config.IDRange
+	for line := range strings.SplitSeq(subuid, "\n") {
+		numbers, isForKubelet := strings.CutPrefix(line, "kubelet:")
+		firstText, countText, _ := strings.Cut(numbers, ":")
+		const bits = 62 // so that the sum cannot overflow
+		first, firstErr := strconv.ParseUint(firstText, 0, bits)
+		count, countErr := strconv.ParseUint(countText, 0, bits)
+		if isForKubelet && firstErr == nil && countErr == nil {
+			ranges = append(ranges, config.IDRange{First: int64(first), Count: int64(count)})
+		}
+	}
+	if len(ranges) != 1 {
+		return nil
+	}
+	return &ranges[0]
 }

@@ -78,6 +78,10 @@ type Snapshot struct {
 	// ReservedCgroups is the state of the cgroups that kubeReservedCgroup and systemReservedCgroup name.
 	ReservedCgroups ReservedCgroups
 	UserNamespaces  UserNamespaces
+	// SwapIsOn is set if the node has swap, and the kubelet's unit does not turn it off. Like Credentials, it is known only for a
+	// running system on which ckpt has found the kubelet's flags.
+	SwapIsOn    bool
+	Credentials Credentials
 
 	// Pods are the names of pods by UID. HadPods is set if the node has the logs of any pod.
 	Pods    map[string]Pod

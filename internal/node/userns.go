@@ -1,11 +1,19 @@
 package node
 
-import "path"
+import (
+	"path"
+
+	"github.com/kubeckpt/ckpt/internal/node/config"
+)
 
 // UserNamespaces is what the kubelet has recorded about the IDs of pods with hostUsers: false.
 type UserNamespaces struct {
 	// Lengths has the number of IDs of each pod, by UID. It is DamagedRecord if the pod's record is not valid.
 	Lengths map[string]uint32
+	// FirstIDs has the first ID of each pod on the host, by UID. Older archives lack it.
+	FirstIDs map[string]uint32
+	// Range is the range that /etc/subuid gives the kubelet, or nil if the kubelet uses its default range.
+	Range *config.IDRange
 	// Unread is the path of a record or directory that ckpt could not read, or "".
 	Unread string
 }

@@ -2,8 +2,9 @@
 // devices. It is meant for upgrade controllers and node agents. [Verify] makes the same checks as the command ckpt verify, but
 // its result lacks the command's notes.
 //
-// Verify changes nothing on the node. It checks the kubelet's state files and what they depend on. It does not check the network,
-// the certificates or whether the container runtime works.
+// Verify changes nothing on the node. It checks the kubelet's state files and what they depend on. On most live nodes, it also
+// checks swap and the certificates that the kubelet manages. It does not check the network, other certificates, or whether the
+// container runtime works.
 //
 // If information that the answer depends on is missing, the outcome is unknown; see [Result.Gaps]. A problem that is certain without
 // that information is still reported. As an exception, a copy of a node that has no information about containers is judged by its

@@ -16,7 +16,8 @@ const (
 	settingsBack    = "settings back and check again"
 	unlessTurnedOff = "unless you meant to turn the static policy off, put this node's earlier " + settingsBack + ", instead of taking the next steps"
 	ifYouHaveThem   = "if you have the earlier settings, put those " + settingsBack + ", instead of taking the next steps"
-	copyOfKubeadm   = "kubeadm upgrade overwrites /var/lib/kubelet/config.yaml, and keeps the old file below /etc/kubernetes/tmp"
+	copyOfKubeadm   = "kubeadm upgrade overwrites /var/lib/kubelet/config.yaml, and keeps the old file below /etc/kubernetes/tmp. " +
+		"Copy only your own settings from there"
 )
 
 // drainedNode returns a kubeadm node without pods, whose files have both static policies.
@@ -183,5 +184,40 @@ func TestPolicyThatIsNotPutBack(t *testing.T) {
 			saysNot(t, "verify"+args, settingsBack)
 			saysNot(t, "fix --dry-run"+args, settingsBack)
 		})
+	}
+}
+
+func TestBootKeepsADroppedPolicy(t *testing.T) {
+	const waysOn = " no longer set. Put this node's earlier settings back, or run sudo ckpt fix to turn the static policy off.\n"
+	for title, c := range map[string]struct {
+		changes []nodeChange
+		fields  string
+	}{
+		"the CPU policy":       {[]nodeChange{dropCPUPolicy}, "cpuManagerPolicy is"},
+		"both policies":        {[]nodeChange{dropCPUPolicy, dropMemoryPolicy}, "cpuManagerPolicy and memoryManagerPolicy are"},
+		"another damaged file": {[]nodeChange{dropMemoryPolicy, func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = nil }}, "memoryManagerPolicy is"},
+		"its own damaged file": {[]nodeChange{dropCPUPolicy, func(n *fakenode.Node) { n.ReplaceText(fakenode.CPUFile, "0-15", "0-14") }}, "cpuManagerPolicy is"},
+		"an unknown field":     {[]nodeChange{dropCPUPolicy, withSetting("pinning", "static")}, "cpuManagerPolicy is"},
+	} {
+		t.Run(title, func(t *testing.T) {
+			t.Parallel()
+			root := withKubelet(t, changedNode(drainedNode(t), append(c.changes, afterBoot)...), false)
+			before, want := contents(t, root), "Nothing was changed, because "+c.fields+waysOn
+			if code, out, errs := runCkpt("fix", "--boot", "--root", root); code != exitGood || !strings.HasSuffix(out+errs, want) {
+				t.Errorf("exit code %d, want 0 and the last line %q:\n%s%s", code, want, out, errs)
+			}
+			says(t, "fix --boot -o json --root "+root, exitGood, c.fields+waysOn)
+			if contents(t, root) != before {
+				t.Error("ckpt fix --boot has changed the node")
+			}
+			says(t, "fix --yes --root "+root, exitGood, "Done: wrote")
+		})
+	}
+}
+
+func TestBootGivesUpAPolicy(t *testing.T) {
+	for _, changes := range [][]nodeChange{{withSetting("cpuManagerPolicy", "none")}, {dropCPUPolicy, withoutKubeadm}} {
+		root := withKubelet(t, changedNode(drainedNode(t), append(changes, afterBoot)...), false)
+		says(t, "fix --boot --root "+root, exitGood, "Done: wrote cpu_manager_state")
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/pipename"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // confirmAndApply shows the plan, asks for confirmation unless --yes is given, applies the job, and shows the result.
@@ -172,6 +173,9 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 		if jobErr == nil && job.LeavesHarmfulStart() {
 			printNote(cmd, doNotStartYet)
 		}
+		if job.Plan.Refusal == repair.DroppedPolicy {
+			printNote(cmd, whyPolicyIsKept(job.Plan))
+		}
 		for i, f := range result.Files {
 			if job.Plan.Refusal == repair.Loss && impact != nil && f.Steps != nil {
 				result.Files[i].Left = "left as it is, because --allow-loss is needed: " + strings.Join(impact, "; ")
@@ -259,7 +263,10 @@ func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 		}
 		return ""
 	}
-	// The plan is refused, or has nothing to do. Only an ordinary fix has a closing line for that.
+	if job.Plan.Refusal == repair.DroppedPolicy {
+		return whyPolicyIsKept(job.Plan)
+	}
+	// The plan is refused, or has nothing to do. Only an ordinary fix has a closing line for the remaining cases.
 	if o.undo || o.boot {
 		return ""
 	}
@@ -275,6 +282,13 @@ func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 		return "Nothing was changed. Start with the step marked \"fix\" above, which ckpt cannot take for you."
 	}
 	return nothingChanged
+}
+
+// whyPolicyIsKept returns the closing line of ckpt fix --boot for a plan with the refusal DroppedPolicy.
+func whyPolicyIsKept(plan repair.Plan) string {
+	fields := plan.Assessment.PoliciesDroppedByKubeadm()
+	return "Nothing was changed, because " + words.And(fields...) + words.Plural(len(fields), " is", " are") + " no longer set. " +
+		"Put this node's earlier settings back, or run sudo ckpt fix to turn the static policy off."
 }
 
 // startsWithOtherStep reports whether the advice begins with something other than ckpt fix, such as an edit of the

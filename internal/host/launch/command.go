@@ -127,7 +127,7 @@ func (l *launch) followMainCommand(main command) {
 	if found && followedToTheEnd {
 		l.startsKubelet, l.byScript = true, start.scripted
 		launcherOf(start).read(l, start) // this sets the kubelet's arguments and version
-		l.findDeletions(commands)
+		l.noteEffects(commands)
 		return
 	}
 	file := main.argv[0].File
@@ -138,6 +138,17 @@ func (l *launch) followMainCommand(main command) {
 	if inner, ok := innerCommand(main, startsAnyKubelet); ok && inner.isFullyKnown() {
 		l.setArgs(inner.argv[1:])
 	}
+}
+
+// noteEffects records what the commands of one setting of a service, such as ExecStartPre, change on the node.
+func (l *launch) noteEffects(commands []command) {
+	l.findDeletions(commands)
+	l.RunsSwapoff = l.RunsSwapoff || slices.ContainsFunc(commands, runsSwapoff)
+}
+
+// runsSwapoff reports whether c runs swapoff, either itself or through a program such as sudo or xargs.
+func runsSwapoff(c command) bool {
+	return slices.ContainsFunc(c.argv, func(w word) bool { return path.Base(w.Text) == "swapoff" })
 }
 
 // onlyKubeletCommand returns the command that starts a kubelet, among the commands of a script. Several branches of the script
@@ -368,4 +379,9 @@ func (l *launch) lookPath(c command) string {
 		}
 	}
 	return c.program()
+}
+
+// IsInstalled reports whether the node has a program in one of the directories where systemd looks.
+func IsInstalled(h Host, program string) bool {
+	return slices.ContainsFunc(strings.Split(systemPath, ":"), func(dir string) bool { return h.Exists(dir + "/" + program) })
 }

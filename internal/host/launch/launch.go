@@ -12,8 +12,8 @@
 //
 // # Limits
 //
-//   - Of what runs before the kubelet, only the deletion of state files is taken into
-//     account. A generated configuration counts as it was last written.
+//   - Of what runs before the kubelet, only swapoff and the deletion of state files are
+//     taken into account. A generated configuration counts as it was last written.
 package launch
 
 import (
@@ -60,6 +60,8 @@ type Result struct {
 	Guessed bool
 	// Hostname is the node's name, unless a flag overrides it.
 	Hostname string
+	// RunsSwapoff is set if a hook or a wrapper of the service runs swapoff. Archives do not store it.
+	RunsSwapoff bool
 	// Gaps lists what could not be worked out. Each gap has the part Config or Release.
 	Gaps gap.List
 }

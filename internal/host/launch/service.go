@@ -210,7 +210,7 @@ func (l *launch) examineHook(hook, start systemd.Command) {
 	first := l.unitCommand(hook)
 	first.inHook = true
 	commands := l.unwrapCommand(first)
-	l.findDeletions(commands)
+	l.noteEffects(commands)
 	l.flaglessHook = ""
 	// A copy of a node normally lacks the standard tools. Any other missing program may be a script that deletes state files.
 	isCustomProgram := path.IsAbs(hook.Program) && !standardTool().MatchString(hook.Program)
@@ -345,6 +345,6 @@ func (l launch) fromOpenRC(name string) *launch {
 	for _, c := range scriptCommands {
 		commands = append(commands, command{argv: c.Argv, conditional: c.Conditional, scripted: true, setting: runBy})
 	}
-	l.findDeletions(commands)
+	l.noteEffects(commands)
 	return &l
 }

@@ -32,6 +32,11 @@ func (f Facts) Check() error {
 	for _, d := range f.Launch.Deleted {
 		err = cmp.Or(err, checkOneOf("When", d.When, node.Always, node.OnPolicyChange, node.IfUnfit, node.Maybe))
 	}
+	for file, fault := range f.Credentials.Faults {
+		err = cmp.Or(err,
+			checkOneOf("credentials", file, node.ClientCertificate, node.ServerCertificate, node.SelfSignedCertificate, node.SelfSignedKey),
+			checkOneOf("credentials", fault, node.CredentialDamaged, node.CredentialMissing, node.CredentialExpired))
+	}
 	return err
 }
 

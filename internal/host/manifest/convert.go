@@ -52,7 +52,9 @@ func storeFacts(v Facts) storedFacts {
 		AwaitsTalos:         v.AwaitsTalos,
 		PastLimit:           v.PastLimit,
 		BrokenLink:          storedLink(v.BrokenLink),
-		UserNamespaces:      storedUserNamespaces(v.UserNamespaces),
+		UserNamespaces:      storeUserNamespaces(v.UserNamespaces),
+		SwapIsOn:            v.SwapIsOn,
+		Credentials:         storedCredentials(v.Credentials),
 		UnreadManifests:     v.StaticPods.Unread,
 		ManifestCopies:      collections.MapSlice(v.StaticPods.Copies, storeCopies),
 		InvalidManifests: collections.MapSlice(v.StaticPods.Invalid, func(m inventory.InvalidManifest) storedInvalidManifest {
@@ -86,8 +88,18 @@ func loadFacts(s storedFacts) Facts {
 		AwaitsTalos:         s.AwaitsTalos,
 		PastLimit:           s.PastLimit,
 		BrokenLink:          node.BrokenLink(s.BrokenLink),
-		UserNamespaces:      node.UserNamespaces(s.UserNamespaces),
+		UserNamespaces:      loadUserNamespaces(s.UserNamespaces),
+		SwapIsOn:            s.SwapIsOn,
+		Credentials:         node.Credentials(s.Credentials),
 	}
+}
+
+func storeUserNamespaces(v node.UserNamespaces) storedUserNamespaces {
+	return storedUserNamespaces{Lengths: v.Lengths, FirstIDs: v.FirstIDs, Range: (*storedIDRange)(v.Range), Unread: v.Unread}
+}
+
+func loadUserNamespaces(s storedUserNamespaces) node.UserNamespaces {
+	return node.UserNamespaces{Lengths: s.Lengths, FirstIDs: s.FirstIDs, Range: (*config.IDRange)(s.Range), Unread: s.Unread}
 }
 
 func loadStaticPods(s storedFacts) inventory.StaticPods {

@@ -84,6 +84,8 @@ type Facts struct {
 	BrokenLink node.BrokenLink
 
 	UserNamespaces node.UserNamespaces
+	SwapIsOn       bool
+	Credentials    node.Credentials
 }
 
 // Encode returns m in the current format.

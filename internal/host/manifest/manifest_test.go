@@ -27,6 +27,7 @@ var byMeaning = cmp.Options{
 var notStored = map[string]string{
 	"Manifest.Facts.Pods.Transient":              "it only asks for a second look at a live node",
 	"Manifest.Facts.Launch.Layout.Vendor.Labels": "it follows from the name of the distribution",
+	"Manifest.Facts.Launch.RunsSwapoff":          "it only decides Facts.SwapIsOn",
 }
 
 func init() {

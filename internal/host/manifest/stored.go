@@ -62,11 +62,28 @@ type storedFacts struct {
 	UnreadManifests  []string                `json:"unreadManifests,omitzero"`
 	ManifestCopies   []storedManifestCopies  `json:"manifestCopies,omitzero"`
 	UserNamespaces   storedUserNamespaces    `json:"userNamespaces,omitzero"`
+	SwapIsOn         bool                    `json:"swapIsOn,omitzero"`
+	Credentials      storedCredentials       `json:"credentials,omitzero"`
+}
+
+type storedCredentials struct {
+	Dir               string                                       `json:"dir,omitzero"`
+	Faults            map[node.CredentialFile]node.CredentialFault `json:"faults,omitzero"`
+	Expiry            time.Time                                    `json:"expiry,omitzero"`
+	CanBootstrap      bool                                         `json:"canBootstrap,omitzero"`
+	MissingKubeconfig string                                       `json:"missingKubeconfig,omitzero"`
 }
 
 type storedUserNamespaces struct {
-	Lengths map[string]uint32 `json:"lengths,omitzero"`
-	Unread  string            `json:"unread,omitzero"`
+	Lengths  map[string]uint32 `json:"lengths,omitzero"`
+	FirstIDs map[string]uint32 `json:"firstIDs,omitzero"`
+	Range    *storedIDRange    `json:"range,omitzero"`
+	Unread   string            `json:"unread,omitzero"`
+}
+
+type storedIDRange struct {
+	First int64 `json:"first"`
+	Count int64 `json:"count"`
 }
 
 type storedDeviceFileTimes struct {

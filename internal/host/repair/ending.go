@@ -49,7 +49,7 @@ func (j *Job) Conclude(ctx context.Context, jobErr error) error {
 		j.Ending = Ending{Status: stopped, Steps: j.stepsToStart(ctx)}
 	case j.Needed() && j.Plan.Awaits.exist(): // a dry run, or there is no service to ask
 		j.Ending = Ending{Steps: j.stepsToStart(ctx)}
-	case j.Service == nil && (j.Applied.Written || j.LeavesHarmfulStart()) && j.Plan.Outlook == WillHarm && !j.Plan.describesWholeNode():
+	case j.Service == nil && (j.Applied.Written || j.LeavesHarmfulStart()) && j.Plan.startHarmsPods() && !j.Plan.describesWholeNode():
 		j.Ending = Ending{Steps: j.stepsToStart(ctx)}
 	case j.Service == nil && j.Applied.Written && j.Plan.Outlook == WillRun && j.Plan.after != nil && j.Plan.after.Snapshot.Live:
 		if !j.adviceStartsKubelet() {
@@ -83,7 +83,7 @@ func (j *Job) hasRepairedOnlyPart() bool {
 func (j *Job) LeavesHarmfulStart() bool {
 	p := &j.Plan
 	isKubeletDown := !j.Steps.Start && (j.Steps.Stop || !p.kubeletRuns)
-	return j.hasRepairedOnlyPart() && p.Outlook == WillHarm && isKubeletDown && !j.AllowLoss && !j.hasAcceptedLoss()
+	return j.hasRepairedOnlyPart() && p.startHarmsPods() && isKubeletDown && !j.AllowLoss && !j.hasAcceptedLoss()
 }
 
 // reportHasAdvice reports whether the output ends with a bad answer for the whole node, whose advice then leads to the start.

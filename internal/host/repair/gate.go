@@ -18,16 +18,18 @@ type Refusal int
 // The refusals. Allowing a loss lifts Loss and OtherAdvice. It also lifts RiskyRestart, unless the kubelet may fail to come
 // back, or the plan would no longer hold after the stop.
 const (
-	NotRefused   Refusal = iota
-	Loss                 // pods would lose something
-	OtherAdvice          // ckpt verify advises a different solution
-	RiskyRestart         // running pods are not known to be safe from the kubelet's start
-	AfterBoot            // the plan is for a boot, but pods may have run since
-	NotConfirmed         // nobody has agreed to it
+	NotRefused    Refusal = iota
+	Loss                  // pods would lose something
+	OtherAdvice           // ckpt verify advises a different solution
+	RiskyRestart          // running pods are not known to be safe from the kubelet's start
+	AfterBoot             // the plan is for a boot, but pods may have run since
+	DroppedPolicy         // the plan is for a boot, and would give up a static policy that kubeadm has probably dropped
+	NotConfirmed          // nobody has agreed to it
 )
 
-// refusalOf returns why the files of a plan may not be written, whoever starts the kubelet. There are two reasons:
+// refusalOf returns why the files of a plan may not be written, whoever starts the kubelet. There are three reasons:
 //
+//   - DroppedPolicy: at boot, nobody would notice that the node no longer pins pods.
 //   - Loss: pods would lose something, either through the new files or when the kubelet starts with them.
 //   - OtherAdvice: ckpt verify advises something other than a fix, such as a change of the configuration. At boot, this
 //     reason applies only if the kubelet would not start even with the fix.
@@ -40,11 +42,13 @@ func (r Request) refusalOf(p *Plan) Refusal {
 		return Loss
 	case fix == nil || len(fix.Plan.Changes) == 0:
 		return NotRefused
+	case r.Boot && fix.PoliciesDroppedByKubeadm() != nil:
+		return DroppedPolicy
 	case fix.Plan.Lossy():
 		return Loss
 	case r.Boot && fix.Plan.After.Starts: // no pod is running at boot, so a start is enough
 		return NotRefused
-	case r.Boot || !fix.Before.Main.AdvisesFix():
+	case r.Boot || !fix.Before.WithPrerequisitesMet().Main.AdvisesFix():
 		return OtherAdvice
 	case fix.RestartHarms() || fix.StartEndangersPods():
 		return Loss
@@ -83,7 +87,9 @@ func (j *Job) passGate(steps Steps, phase Phase, interruptedRun *pending) (Steps
 	}
 	var err error
 	switch {
-	case p.Scope == LastFix: // an undo is meant to bring the fault back, so it is never refused
+	case stopsWorkingKubelet && p.after != nil && p.after.LacksPrerequisite(): // not even for an undo
+		err = p.noReturnError()
+	case p.Scope == LastFix: // an undo is meant to bring the fault back, so its files are never refused
 		if steps.Start && !isSafe {
 			steps.Start, steps.StartIsHeld = false, true
 		}
@@ -92,8 +98,7 @@ func (j *Job) passGate(steps Steps, phase Phase, interruptedRun *pending) (Steps
 			steps.Stop, steps.Start = false, false
 		}
 	case stopsWorkingKubelet && p.Outlook == WillFail:
-		err = fmt.Errorf("nothing was changed: the kubelet is running, and would not come back after a restart, even with these changes\n"+
-			"run %s, and follow its advice first", p.after.VerifyCommand())
+		err = p.noReturnError()
 	case stopsWorkingKubelet && j.missingFile != "":
 		err = fmt.Errorf("nothing was changed: the kubelet is running, and would not come back after a restart, because %s is missing\n"+
 			"put it back, and repeat your ckpt command", j.missingFile)
@@ -111,6 +116,12 @@ func (j *Job) passGate(steps Steps, phase Phase, interruptedRun *pending) (Steps
 		err = p.runningInitError()
 	}
 	return steps, err
+}
+
+// noReturnError refuses to stop a working kubelet whose next start will fail.
+func (p *Plan) noReturnError() error {
+	return fmt.Errorf("nothing was changed: the kubelet is running, and would not come back after a restart, even with these changes\n"+
+		"run %s, and follow its advice first", p.after.VerifyCommand())
 }
 
 // runningInitError refuses to stop a working kubelet if its next start may end the work of an init container, which waiting would

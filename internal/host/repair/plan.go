@@ -117,6 +117,11 @@ var unchecked = []assess.Risk{{Kind: assess.MissingEvidence, Doubt: true, Text: 
 // Refused reports whether the files may not be written.
 func (p *Plan) Refused() bool { return p.Refusal != NotRefused }
 
+// startHarmsPods reports whether the kubelet harms pods when it starts with the planned files, even if it still lacks a prerequisite.
+func (p *Plan) startHarmsPods() bool {
+	return p.after != nil && outlookOf(p.after.WithPrerequisitesMet()) == WillHarm
+}
+
 // isConfirmedBy reports whether newer, a plan made after reading the node again, is still the plan p that the user agreed to.
 // newer must not be refused, and must change the same files, for the same reasons and with the same losses. It must not expect
 // the kubelet's start to fail or to harm pods either, unless p expected as much.

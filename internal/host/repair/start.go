@@ -105,31 +105,34 @@ func (j *Job) Impact() []string {
 	// The operator must learn of the risks even if the job only writes files, and leaves the start to someone else.
 	preparesStart := j.Needed() && (acceptsLaterStart || p.describesOneManager())
 	// The risk may come from a file that the user has not named, so it remains after all work is done.
-	endangersPods := p.Outlook == WillHarm || slices.ContainsFunc(p.Risks, func(r assess.Risk) bool { return r.Kind == assess.AtAdmission })
+	endangersPods := p.startHarmsPods() || slices.ContainsFunc(p.Risks, func(r assess.Risk) bool { return r.Kind == assess.AtAdmission })
 	leavesRisk := endangersPods && !p.Refused() && (j.Needed() || j.hasRepairedOnlyPart())
 	concernsStart := j.Steps.Stop || j.Steps.owesStart() || preparesStart || leavesRisk || p.Refusal == RiskyRestart || isUndoUnderPods
 	switch {
-	case p.describesWholeNode() && p.Outlook == WillFail && p.Refusal == RiskyRestart:
-		return []string{p.after.InOneLine()}
+	case p.describesWholeNode() && p.Refusal == RiskyRestart:
+		return p.failureOfStart()
 	case p.describesWholeNode():
 		return nil
 	case !concernsStart:
 		return assess.RiskTexts(p.fileRisks)
-	case p.Outlook == WillFail:
-		return p.RisksOfStart()
 	}
-	return assess.RiskTexts(slices.DeleteFunc(slices.Concat(p.Risks, p.fileRisks), p.listsAsCost))
+	return append(p.failureOfStart(), assess.RiskTexts(slices.DeleteFunc(slices.Concat(p.Risks, p.fileRisks), p.listsAsCost))...)
+}
+
+// failureOfStart says why the kubelet does not start with the planned files. It returns nil if the kubelet may start.
+func (p *Plan) failureOfStart() []string {
+	if p.Outlook != WillFail {
+		return nil
+	}
+	return []string{p.after.InOneLine()}
 }
 
 // RisksOfStart describes all that may go wrong when the kubelet starts with the planned files, whichever files the user has named.
 func (p *Plan) RisksOfStart() []string {
-	switch {
-	case p.after == nil: // the files have no node
+	if p.after == nil { // the files have no node
 		return nil
-	case p.Outlook == WillFail:
-		return append([]string{p.after.InOneLine()}, assess.RiskTexts(p.fileRisks)...)
 	}
-	return assess.RiskTexts(slices.Concat(p.Risks, p.fileRisks))
+	return append(p.failureOfStart(), assess.RiskTexts(slices.Concat(p.Risks, p.fileRisks))...)
 }
 
 // listsAsCost reports whether the risk comes from a change of p.Assessment, whose report names it already.

@@ -96,6 +96,12 @@ func (r Request) viewsOf(ctx context.Context, where host.Options, asked *node.Sn
 		where.Only = ""
 		v.next, err = r.readView(ctx, where)
 	}
+	// A node that is read with the user's flags lacks these facts. They still decide whether a stopped kubelet comes back.
+	if err == nil && v.changes.exist() && where.Flags != nil {
+		next := *v.next.snap
+		next.SwapIsOn, next.Credentials = own.SwapIsOn, own.Credentials
+		v.next.snap = &next
+	}
 	return v, err
 }
 

@@ -63,4 +63,10 @@ var (
 	UserNamespaceLength = Row{"user-namespace-length", Error, "the kubelet expects %s user IDs for each pod, but has recorded another number for %s: %s",
 		"go back to the earlier release and settings, and drain the node before you change them"}
 	UserNamespaceDamaged = Row{"user-namespace-damaged", Error, "the user namespace record is damaged for %s", "delete the record, and recreate its pod"}
+	UserNamespaceRange   = Row{"user-namespace-range", Error, "the kubelet refuses its range of user IDs: %s", "correct /etc/subuid, or the setting"}
+	UserNamespaceOutside = Row{"user-namespace-outside", Error, "the user IDs of %s are outside the kubelet's range: %s",
+		"go back to the earlier release and /etc/subuid, and drain the node before you change them"}
+
+	SwapOn             = Row{"swap-on", Error, "swap is on, and failSwapOn is true", "turn swap off, or set failSwapOn to false"}
+	CredentialUnusable = Row{"credential-unusable", Error, "%s", "put the file back, or have the kubelet get a new one"}
 )

@@ -92,6 +92,10 @@ type Action struct {
 	isManualEdit bool
 	// makesRoom is set if the action asks the operator to edit settings so that more pods fit on the node.
 	makesRoom bool
+	// preparesEdits is set if the action has to come before the edits of the configuration, including the user's own change.
+	preparesEdits bool
+	// guideRestartsKubelet is set if the instruction refers to a guide that restarts the kubelet.
+	guideRestartsKubelet bool
 	// includesStop is set if the instruction begins with a stop of the kubelet.
 	includesStop bool
 	// stopsUnit is set if the action only stops a failing kubelet.

@@ -25,10 +25,15 @@ func (an answerer) noteOnOverwriting(a *Answer) string {
 	usesKubeadm := mayUseKubeadmUpgrade(an.Node)
 	kubeadmOverwritesEdit := usesKubeadm && slices.ContainsFunc(a.Actions, func(step Action) bool { return step.File == node.ConfigFile })
 	switch {
-	case kubeadmOverwritesEdit && adaptsFile:
-		return "kubeadm upgrade overwrites config.yaml, and the kubelet may then not start. So also check the ConfigMap kubelet-config"
 	case kubeadmOverwritesEdit:
-		return "kubeadm upgrade overwrites config.yaml, so also check the ConfigMap kubelet-config"
+		note := "kubeadm upgrade overwrites config.yaml, so also check the ConfigMap kubelet-config"
+		if adaptsFile {
+			note = "kubeadm upgrade overwrites config.yaml, and the kubelet may then not start. So also check the ConfigMap kubelet-config"
+		}
+		if an.upgradeMayDropPolicy() {
+			note += ". After kubeadm upgrade, run ckpt verify again before you restart the kubelet"
+		}
+		return note
 	case usesKubeadm && an.upgradeMayDropPolicy():
 		note := "if you use kubeadm upgrade, run ckpt verify again before you restart the kubelet, because kubeadm overwrites " +
 			node.ConfigFile + " with the ConfigMap kubelet-config"

@@ -266,6 +266,12 @@ func subjectOf(p Problem) string {
 		return "its state files"
 	case isOneOf(p.Problem, finding.CPUsChanged, finding.MemoryChanged, finding.NoCPUs):
 		return "the machine"
+	case isOneOf(p.Problem, finding.SwapOn):
+		return "swap"
+	case isOneOf(p.Problem, finding.CredentialUnusable):
+		return "its credentials"
+	case isOneOf(p.Problem, finding.UserNamespaceRange, finding.UserNamespaceOutside):
+		return "its user IDs"
 	case isOneOf(p.Problem, finding.ServiceMasked):
 		return "its service"
 	case isOneOf(p.Problem, finding.BrokenLink):

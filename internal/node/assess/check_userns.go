@@ -19,13 +19,18 @@ type userNamespaceCheck struct{ baseCheck }
 
 // readsUserNamespaces reports whether the question is about the whole node, and its kubelet is known to read the records.
 func (ch checker) readsUserNamespaces() bool {
-	const gate = "UserNamespacesSupport"
+	const gate = config.GateUserNamespaces
 	isAlwaysOn := config.GateOn(ch.Start.Release, gate, map[string]bool{gate: false}) // a locked gate ignores this value
 	return ch.Node.Only == "" && (isAlwaysOn || (ch.knowsSettings() && ch.settings().GateOn(gate)))
 }
 
 func (ch checker) knowsSettings() bool {
 	return ch.Node.FilesOnlyGap() == nil && !ch.settings().Unreadable
+}
+
+// knowsIDsPerPod reports whether the settings are known, and the kubelet accepts their idsPerPod.
+func (ch checker) knowsIDsPerPod() bool {
+	return ch.knowsSettings() && !slices.ContainsFunc(ch.startProblems(), func(p problem.Problem) bool { return p.Field == config.IDsPerPodField })
 }
 
 // find returns one problem for all damaged records, and one for all records with a wrong length.
@@ -35,14 +40,13 @@ func (ch userNamespaceCheck) find() (found []problem.Problem) {
 		return nil
 	}
 	expected, _ := ch.settings().IDsPerPod()
-	refusesSetting := slices.ContainsFunc(ch.startProblems(), func(p problem.Problem) bool { return p.Field == config.IDsPerPodField })
 	var damaged, wrong []startup.Holder
 	var lengths []string
 	for uid, length := range sorted.All(n.UserNamespaces.Lengths) {
 		switch {
 		case length == node.DamagedRecord:
 			damaged = append(damaged, startup.Holder{Pod: uid})
-		case int64(length) != expected && ch.knowsSettings() && !refusesSetting:
+		case int64(length) != expected && ch.knowsIDsPerPod():
 			wrong = append(wrong, startup.Holder{Pod: uid})
 			lengths = addOnce(lengths, fmt.Sprint(length))
 		}
@@ -68,10 +72,16 @@ func (ch userNamespaceCheck) describe(p problem.Problem) (d Problem) {
 	default:
 		d.headline = p.Field + " is " + p.Is + ", but " + haveIDs
 	}
-	if len(p.Pods) > maxNamedPods {
-		d.details = []string{"this affects " + namedPods(ch.Node, p.Pods)}
-	}
+	d.details = ch.allNames(p.Pods)
 	return d
+}
+
+// allNames returns a row that names the pods, if there are too many for a headline.
+func (ch checker) allNames(pods []startup.Holder) []string {
+	if len(pods) <= maxNamedPods {
+		return nil
+	}
+	return []string{"this affects " + namedPods(ch.Node, pods)}
 }
 
 // candidates never proposes to delete an intact record, because another pod could then get the same IDs.
@@ -83,10 +93,15 @@ func (ch userNamespaceCheck) candidates(p problem.Problem) (all []candidate) {
 		recorded := fmt.Sprint(ch.Node.UserNamespaces.Lengths[p.Pods[0].Pod])
 		all = append(all, ch.command.undoing(p.Field+"="+p.Is, ch.edit.set(p.Field, recorded)))
 	}
+	return append(all, ch.drainingOrGoingBack(p.Pods, "the release and settings")...)
+}
+
+// drainingOrGoingBack returns the candidates for pods whose intact records the kubelet refuses. changed names what may have changed.
+func (ch checker) drainingOrGoingBack(pods []startup.Holder, changed string) (all []candidate) {
 	if mayDrain := ch.Planned || ch.Node.Kubelet.Running; mayDrain {
-		all = append(all, ch.evict.candidates(p.Pods)...)
+		all = ch.evict.candidates(pods)
 	}
-	const goBack = "go back to the release and settings with which the kubelet last ran. If you change them again later, drain the node first"
+	goBack := "go back to " + changed + " with which the kubelet last ran. If you change them again later, drain the node first"
 	return append(all, givingUp(Action{Kind: Manual, Text: goBack}))
 }
 

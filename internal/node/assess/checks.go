@@ -91,6 +91,9 @@ func (ch checker) checks() []checkRow {
 		{check: reservedCgroupCheck{base}, findings: rows{finding.ReservedCgroup}},
 		{check: emptyReservationCheck{base}, findings: rows{finding.ReservationEmpty}},
 		{check: userNamespaceCheck{base}, findings: rows{finding.UserNamespaceLength, finding.UserNamespaceDamaged}},
+		{check: idRangeCheck{base}, findings: rows{finding.UserNamespaceRange, finding.UserNamespaceOutside}},
+		{check: swapCheck{base}, findings: rows{finding.SwapOn}},
+		{check: credentialCheck{base}, findings: rows{finding.CredentialUnusable}},
 		{check: deletedFileCheck{base}, findings: rows{finding.FileDeleted}},
 		{check: resizeCrashCheck{base}, findings: rows{finding.ResizeCrash}},
 	}
@@ -127,6 +130,9 @@ func (ch checker) findProblems() []problem.Problem {
 			p.Code, p.Path = p.Finding.Code, p.Finding.Path
 			found = append(found, p)
 		}
+	}
+	if ch.assumesPrerequisites {
+		found = slices.DeleteFunc(found, isUnmetPrerequisite)
 	}
 	// The loop reads a copy, because DeleteFunc changes found.
 	for _, cause := range slices.Clone(found) {

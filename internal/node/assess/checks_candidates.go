@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
@@ -235,8 +236,8 @@ func editHelps(p problem.Problem, before, after checker) bool {
 }
 
 // respectingQuestion filters the candidates for the problem p. It drops those that would take back a --set change,
-// because the user asks how to make that change. If the kubelet refuses the configuration, that may be unavoidable, so
-// they are then only marked and moved to the end.
+// because the user asks how to make that change. If the kubelet refuses the configuration or its range of user IDs, that
+// may be unavoidable, so they are then only marked and moved to the end.
 func (ch checker) respectingQuestion(p problem.Problem, all []candidate) []candidate {
 	var respecting, overriding []candidate
 	for _, c := range all {
@@ -244,7 +245,7 @@ func (ch checker) respectingQuestion(p problem.Problem, all []candidate) []candi
 		switch {
 		case !overrides:
 			respecting = append(respecting, c)
-		case isConfigProblem(p):
+		case isConfigProblem(p), isOneOf(p, finding.UserNamespaceRange):
 			c.overrides = true
 			overriding = append(overriding, c)
 		}

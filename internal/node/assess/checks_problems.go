@@ -93,6 +93,13 @@ func isConfigProblem(p problem.Problem) bool {
 	return isOneOf(p, finding.ConfigRefused, finding.ConfigUnfit, finding.NoConfigKind, finding.NoCPUs, finding.ReservedSum)
 }
 
+// isUnmetPrerequisite reports whether the kubelet exits for a reason that an operator can remove in a moment, and that has nothing to
+// do with the assignments of pods.
+func isUnmetPrerequisite(p problem.Problem) bool {
+	return isOneOf(p, finding.SwapOn, finding.CredentialUnusable,
+		finding.UserNamespaceRange, finding.UserNamespaceOutside, finding.UserNamespaceLength, finding.UserNamespaceDamaged)
+}
+
 func isUnknownField(p problem.Problem) bool { return isOneOf(p, finding.FieldsIgnored) }
 
 // readmissionFindings report what happens to pods when a restarted kubelet admits them again.

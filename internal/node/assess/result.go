@@ -45,6 +45,8 @@ type Result struct {
 	Unchanged []startup.Result
 	// KeepEdit is the alternative advice for an operator who has edited a file on purpose. It may be empty.
 	KeepEdit string
+
+	withPrerequisites *Result // caches WithPrerequisitesMet
 }
 
 // Patience is the time limit that callers should set on the search for what has damaged a state file.

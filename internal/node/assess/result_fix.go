@@ -77,8 +77,12 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 	return Review(before, &plan)
 }
 
-// needsRepair reports whether the answer is bad, or would be if a start script left the state files alone.
-func (r *Result) needsRepair() bool { return r.Outcome == Bad || r.Main.hasProblems() }
+// needsRepair reports whether the answer is bad, or would be if a start script left the state files alone. No repair
+// supplies a prerequisite, so the lack of one does not count.
+func (r *Result) needsRepair() bool {
+	met := r.WithPrerequisitesMet()
+	return met.Outcome == Bad || met.Main.hasProblems()
+}
 
 // fullPlan returns the changes for the assessed node, including the optional ones. See [PlanFix] for when they only
 // undo damage.
@@ -150,7 +154,7 @@ func acceptedLosses(earlier map[string][]startup.Holder, plan *remedy.Plan) map[
 // the losses that [Fix.Costs] and [Fix.Readmission] describe.
 func (f *Fix) UnsolvedLosses() (losses []string) {
 	for _, p := range f.unsolvedProblems() {
-		d := f.After.mainChecker().describe(p)
+		d := f.After.WithPrerequisitesMet().mainChecker().describe(p)
 		text := "not solved by this fix: " + d.lossOnceStarted()
 		if d.omitsPods {
 			text += "; this affects " + namedPods(f.After.Snapshot, p.Pods)
@@ -164,10 +168,11 @@ func (f *Fix) UnsolvedLosses() (losses []string) {
 // the losses that the plan accepts and those at admission, because [Fix.Costs] and [Fix.Readmission] report them. It
 // returns nil if the kubelet does not start, because the first line of the new answer says so.
 func (f *Fix) unsolvedProblems() []problem.Problem {
-	if f.After.Main.Stops {
+	after := f.After.WithPrerequisitesMet().Main
+	if after.Stops {
 		return nil
 	}
-	return slices.DeleteFunc(decisiveProblems(f.After.Main.found), func(p problem.Problem) bool {
+	return slices.DeleteFunc(decisiveProblems(after.found), func(p problem.Problem) bool {
 		return isAcceptedLoss(p, f.Plan) || isReadmission(p)
 	})
 }
@@ -190,7 +195,7 @@ func (f *Fix) RestartHarms() bool {
 // StartEndangersPods reports whether the kubelet is down now, and starting it with the new files may harm running pods.
 // It is false for files that are meant for another release.
 func (f *Fix) StartEndangersPods() bool {
-	return !f.Before.Snapshot.Kubelet.Running && !f.Planned && f.After.mainChecker().evidence().startEndangersPods()
+	return !f.Before.Snapshot.Kubelet.Running && !f.Planned && f.After.WithPrerequisitesMet().mainChecker().evidence().startEndangersPods()
 }
 
 // SparesRunningPods reports whether the kubelet will start without harming running pods. Any remaining problem or doubt
@@ -235,6 +240,25 @@ func (f *Fix) Undecided() error {
 
 // Costs returns sentences that say how a change affects running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainChecker().costsOf(c) }
+
+// PoliciesDroppedByKubeadm returns the fields of the dropped policies to which the plan adapts a file, even a damaged one. It returns
+// nil for a node without kubeadm.
+func (f *Fix) PoliciesDroppedByKubeadm() (fields []string) {
+	ch := f.Before.mainChecker()
+	if !mayUseKubeadmUpgrade(ch.Node) {
+		return nil
+	}
+	problems := ch.startProblems()
+	if restored := ch.afterRestore(); restored != nil {
+		problems = slices.Concat(problems, restored.startProblems())
+	}
+	for _, p := range problems {
+		if isDroppedPolicy(ch.Scenario, p) && f.Plan.Change(p.File) != nil {
+			fields = addOnce(fields, p.Field)
+		}
+	}
+	return fields
+}
 
 // Pitfalls returns notes on settings that affect new pods after the fix, or can make the kubelet fail once it admits one.
 func (f *Fix) Pitfalls() (notes []string) {
@@ -306,7 +330,7 @@ func (r *Result) WithPodNames(text string) string { return withPodNames(r.Snapsh
 // losses has sentences on the pods that it stops or moves, or on why that is unknown. prevention has the edits of the
 // configuration that would avoid those losses, and the step that brings back a device file which the plan leaves lost.
 func (f *Fix) Readmission() (losses, prevention []string) {
-	ch := f.After.mainChecker()
+	ch := f.After.WithPrerequisitesMet().mainChecker()
 	if ch.canRewriteDeviceFile() {
 		prevention = append(prevention, ch.command.restartPlugin().Text)
 	}

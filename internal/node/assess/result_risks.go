@@ -31,8 +31,9 @@ const (
 )
 
 // Risks returns what running pods may lose if the kubelet of r starts, the worst risk first. There are none if the kubelet
-// fails to start, because it then leaves the pods alone.
+// fails to start, because it then leaves the pods alone. A failure for lack of a prerequisite does not count.
 func (r *Result) Risks() (all []Risk) {
+	r = r.WithPrerequisitesMet()
 	ch := r.mainChecker()
 	if r.Main.Stops || ch.Node.Running.Idle() {
 		return nil

@@ -41,6 +41,8 @@ type Options struct {
 	plansFix bool
 	// plansLoss is set for the answer above the plan of ckpt fix --allow-loss. That plan names the harm of a repair itself.
 	plansLoss bool
+	// assumesPrerequisites leaves out the problems of unmet prerequisites; see [Result.WithPrerequisitesMet].
+	assumesPrerequisites bool
 	// editsOnlySource keeps the advice from overriding a generated file on the node.
 	editsOnlySource bool
 }

@@ -86,5 +86,6 @@ func whereKubeadmKeepsSettings(n *node.Snapshot) string {
 	if !mayUseKubeadmUpgrade(n) {
 		return ""
 	}
-	return ". kubeadm upgrade overwrites " + node.ConfigFile + ", and keeps the old file below /etc/kubernetes/tmp"
+	return ". kubeadm upgrade overwrites " + node.ConfigFile + ", and keeps the old file below /etc/kubernetes/tmp. " +
+		"Copy only your own settings from there"
 }

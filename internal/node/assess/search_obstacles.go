@@ -123,7 +123,7 @@ func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 // by starting the kubelet.
 func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) {
 	installed := x.node.installedScenario()
-	if installed == nil || installed.Start.Error == "" {
+	if installed == nil || (installed.Start.Error == "" && !slices.ContainsFunc(newChecker(installed).problems(), isUnmetPrerequisite)) {
 		if x.node.lacksLiveEvidence() { // nothing shows that it is down
 			return nil, true
 		}

@@ -36,7 +36,7 @@ func (t *trial) againstEarlyStart(actions []Action) (ordered []Action, needsStop
 
 // precedesEdits reports whether a has to come before all edits. An edit makes Talos delete a CPU file that lists offline CPUs.
 func (t *trial) precedesEdits(a Action) bool {
-	return a.bringsCPUsOnline() && deletionOf(t.search.node.Node, startup.CPUManagerState).When == node.IfUnfit
+	return a.preparesEdits || (a.bringsCPUsOnline() && deletionOf(t.search.node.Node, startup.CPUManagerState).When == node.IfUnfit)
 }
 
 // withLatestStart reorders the edits among the actions so that a risky start comes as late as possible. The kubelet keeps

@@ -13,6 +13,16 @@ var mergesEviction = kubelet.Span{From: "1.33"}
 // usesIDsPerPod are the releases that use userNamespaces.idsPerPod. Kubelets 1.33 and 1.34 accept the field, but ignore it.
 var usesIDsPerPod = kubelet.Span{From: "1.35"}
 
+// hasIDRange are the releases that take the IDs of user namespaces from a range, which /etc/subuid can set.
+var hasIDRange = kubelet.Span{From: "1.30"}
+
+// avoidsLastID are the releases that keep the ID 2³² - 1 out of that range, because the kernel cannot map it.
+// firstPatchesToAvoidLastID has the patch from which the older of those releases do so.
+var (
+	avoidsLastID              = kubelet.Span{From: "1.35"}
+	firstPatchesToAvoidLastID = []string{"1.35.11", "1.36.7", "1.37.3"}
+)
+
 // checksGatesInDefaults are the releases that already apply the feature gates while they fill in defaults. They panic
 // on an invalid gate.
 var checksGatesInDefaults = kubelet.Span{From: "1.32"}

@@ -242,11 +242,11 @@ var (
 		kubernetes.io/os node.kubernetes.io/instance-type topology.kubernetes.io/region topology.kubernetes.io/zone`)
 )
 
-// defaults are the default values that rules compare with. Any other field passes its rules if it is not set.
+// defaults are the default values that rules and checks compare with. Any other field passes its rules if it is not set.
 var defaults = map[string]any{
 	"imageGCHighThresholdPercent": 85, "imageGCLowThresholdPercent": 80, "imageMinimumGCAge": "2m", "imageMaximumGCAge": "0s",
 	grace: "0s", criticalGrace: "0s", enforce: []any{"pods"}, "tlsMinVersion": "",
-	"cgroupsPerQOS": true, "serializeImagePulls": true, "enableSystemLogHandler": true,
+	"cgroupsPerQOS": true, "serializeImagePulls": true, "enableSystemLogHandler": true, "enableServer": true, FailSwapOnField: true,
 }
 
 // zeroIsDefault are the fields in which the kubelet replaces 0 or "" from a file with the default. A flag can still set

@@ -155,13 +155,13 @@ const (
 	reservedSays  = "reserved CPUs 1,17 are not in the shared pool"
 	corruptError  = `could not restore state from checkpoint: checkpoint is corrupted, please drain this node and delete ` +
 		`the memory manager checkpoint file "/var/lib/kubelet/memory_manager_state" before restarting Kubelet`
-	corruptSays = "the checksum of memory_manager_state does not match"
-	swapError   = `"command failed" err="failed to run Kubelet: running with swap on is not supported"`
-	noGPU       = "Allocate failed due to requested number of devices unavailable for example.com/gpu. Requested: 4, Available: 3, which is unexpected"
-	noGPUSays   = "the pod requests 4 of example.com/gpu, and the node has 3 free"
-	nilPointer  = "panic: runtime error: invalid memory address or nil pointer dereference"
-	oddCPUs     = "SMT Alignment Error: requested 3 cpus not multiple cpus per core = 2"
-	oddCPUsSays = "the pod's CPU request, 3, is not a whole number of cores with 2 CPUs each"
+	corruptSays  = "the checksum of memory_manager_state does not match"
+	runtimeError = `"command failed" err="failed to run Kubelet: validate service connection: no runtime answers"`
+	noGPU        = "Allocate failed due to requested number of devices unavailable for example.com/gpu. Requested: 4, Available: 3, which is unexpected"
+	noGPUSays    = "the pod requests 4 of example.com/gpu, and the node has 3 free"
+	nilPointer   = "panic: runtime error: invalid memory address or nil pointer dereference"
+	oddCPUs      = "SMT Alignment Error: requested 3 cpus not multiple cpus per core = 2"
+	oddCPUsSays  = "the pod's CPU request, 3, is not a whole number of cores with 2 CPUs each"
 )
 
 func TestWrappedAnywhere(t *testing.T) {
@@ -211,11 +211,11 @@ var texts = map[string]struct{ text, want string }{
 		failedStart(0, "[unrecognized feature gate: Foo, cannot set feature gate Bar to false, feature is locked to true]"),
 		"the feature gate Bar is locked to true\nit does not know the feature gate Foo"},
 
-	"another reason":          {journal + klog("E", 0, swapError) + exited, "unknown: " + swapError},
-	"another reason, mended":  {klog("E", 0, swapError) + started(1), ""},
-	"another reason, earlier": {klog("E", 0, swapError) + strings.Repeat(klog("I", 1, "x"), 20) + failedStart(2, reservedError), reservedSays},
-	"another reason, later": {failedStart(0, reservedError) + strings.Repeat(klog("I", 1, "x"), 20) + klog("E", 10, swapError),
-		"unknown: " + swapError + "\n" + reservedSays},
+	"another reason":          {journal + klog("E", 0, runtimeError) + exited, "unknown: " + runtimeError},
+	"another reason, mended":  {klog("E", 0, runtimeError) + started(1), ""},
+	"another reason, earlier": {klog("E", 0, runtimeError) + strings.Repeat(klog("I", 1, "x"), 20) + failedStart(2, reservedError), reservedSays},
+	"another reason, later": {failedStart(0, reservedError) + strings.Repeat(klog("I", 1, "x"), 20) + klog("E", 10, runtimeError),
+		"unknown: " + runtimeError + "\n" + reservedSays},
 	"only systemd knows":        {journal + klog("E", 0, `"No runtime"`) + exited, "no-reason: kubelet.service: Main process exited, code=exited, status=1/FAILURE"},
 	"a reason without its host": {failedStart(0, reservedError) + exited, reservedSays},
 	"systemd cannot run it": {systemd + "Failed at step EXEC spawning /bin/kubelet: No such file or directory\n" + exited,

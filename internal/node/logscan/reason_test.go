@@ -66,12 +66,12 @@ func TestReasons(t *testing.T) {
 func TestSameFailureAcrossTimeZones(t *testing.T) {
 	const notFound = "Failed at step EXEC spawning /bin/kubelet: No such file or directory"
 	at := func(clock, line string) string { return strings.ReplaceAll(line, " 09:00:00", " "+clock) }
-	known, swap, cannotRun := failedStart(0, reservedError), klog("E", 0, swapError), systemd+notFound
+	known, other, cannotRun := failedStart(0, reservedError), klog("E", 0, runtimeError), systemd+notFound
 	both := func(unknown string) string { return "unknown: " + unknown + "\n" + reservedSays }
 	for name, c := range map[string]struct{ text, want string }{
-		"two errors at once":         {known + swap, reservedSays},
-		"an error 15 minutes later":  {known + at("09:15:00", swap), both(swapError)},
-		"an error one day later":     {known + strings.Replace(swap, "E0303", "E0304", 1), both(swapError)},
+		"two errors at once":         {known + other, reservedSays},
+		"an error 15 minutes later":  {known + at("09:15:00", other), both(runtimeError)},
+		"an error one day later":     {known + strings.Replace(other, "E0303", "E0304", 1), both(runtimeError)},
 		"systemd one hour later":     {journal + known + at("10:00:00", cannotRun), both("kubelet.service: " + notFound)},
 		"klog in another time zone":  {journal + at("03:30:00", known) + exited, reservedSays},
 		"the same without a journal": {at("03:30:00", known) + exited, reservedSays},

@@ -25,7 +25,7 @@ var (
 	kubeletStarts  = entry{severity: "I", text: `"Starting Kubelet Plugin Manager"`}
 	knownFailure   = entry{severity: "E", text: `"Failed to start ContainerManager" err=` + strconv.Quote(corruptError)}
 	otherFailure   = entry{severity: "E", text: `"Failed to start ContainerManager" err=` + strconv.Quote(reservedError)}
-	unknownFailure = entry{severity: "E", text: swapError}
+	unknownFailure = entry{severity: "E", text: runtimeError}
 	kubeletExits   = entry{text: "kubelet.service: Main process exited, code=exited, status=1/FAILURE"}
 	refusal        = entry{severity: "E", text: `"Could not process manifest file" err="no name" path="/m/db.yaml"`}
 	podWaits       = entry{severity: "E", text: `"Failed to prepare dynamic resources" err="DRA driver d is not registered" pod="lab/a"`}
@@ -37,7 +37,7 @@ var (
 const (
 	shortFormat, isoFormat = "Jan 02 15:04:05", "2006-01-02T15:04:05Z0700"
 
-	unknownSays = "unknown: " + swapError
+	unknownSays = "unknown: " + runtimeError
 	refusalSays = "the kubelet refused the static pod manifest /m/db.yaml: no name"
 	podSays     = "lab/a: DRA driver d is not registered with the kubelet"
 	resolved    = " (resolved)"

@@ -1,5 +1,6 @@
 // Package message is the catalogue of what kubelets, runtimes and DRA drivers say when CPUs, memory,
-// devices or claims keep a kubelet from starting or a pod from running.
+// devices or claims keep a kubelet from starting or a pod from running. It also has the kubelet's errors for swap, its
+// credentials and user namespaces.
 //
 // Package startup prints its errors from these texts, package logscan finds them in logs and events,
 // and the tables of docs/errors.md are generated from them.
@@ -129,8 +130,8 @@ var (
 // Topics returns the catalogue of messages. An entry without its own next command or finding codes gets those of its
 // topic, and the last resort for the command is ckpt verify.
 func Topics() []Topic {
-	topics := []Topic{damagedFile, changedMachine, otherRelease, changedConfig, wrongConfig, wrongFlag, ignoredInput,
-		rejectedPod, uncheckedRejection, refusedManifest, unscheduledPod, waitingPod, harmless}
+	topics := []Topic{damagedFile, changedMachine, otherRelease, changedConfig, wrongConfig, wrongFlag, missingPrerequisite,
+		ignoredInput, rejectedPod, uncheckedRejection, refusedManifest, unscheduledPod, waitingPod, harmless}
 	for i, topic := range topics {
 		var entries []Entry // a copy, so that the package's variables stay as they are
 		for _, entry := range topic.Entries {

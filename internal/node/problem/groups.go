@@ -19,7 +19,7 @@ type group struct {
 // perPathCauses are the causes that make a separate problem for each field or file.
 var perPathCauses = []string{
 	finding.ConfigRefused.Code, finding.ConfigUnfit.Code, finding.PolicyChanged.Code, finding.FileRefused.Code, finding.StateIgnored.Code,
-	finding.PodRejected.Code,
+	finding.PodRejected.Code, finding.CredentialUnusable.Code,
 }
 
 // DistinguishingPath returns what distinguishes p from other problems with its code: the path of its field or file. It is

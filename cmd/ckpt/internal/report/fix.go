@@ -234,7 +234,7 @@ func (f *Fix) addImpact(rows *output.Rows, node *assess.Fix) {
 		rows.Add("note", "to avoid this impact, do this before the fix: "+text)
 	}
 	// Gap is the missing evidence that makes the outcome unknown.
-	if after := node.After.Main; after.Outcome == assess.Unknown && after.Gap.Part != gap.Admission { // listed above as an impact
+	if after := node.After.WithPrerequisitesMet().Main; after.Outcome == assess.Unknown && after.Gap.Part != gap.Admission { // listed above as an impact
 		rows.Add("note", "ckpt cannot tell how the kubelet's start affects running pods: "+after.Gap.Err.Error())
 	}
 }

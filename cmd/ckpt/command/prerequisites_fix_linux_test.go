@@ -1,0 +1,126 @@
+package command
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// unmetPrerequisites has a fault for each finding, under a part of its text.
+var unmetPrerequisites = map[string][]nodeChange{
+	"swap is on":                    {turnSwapOn},
+	"expired":                       {expireClient},
+	"maxPods is 110":                {withIDRange(defaultIDs, defaultIDs)},
+	"outside":                       {withIDRange(defaultIDs, 110*defaultIDs), withRecordAt(lastBlock)},
+	"131072 user IDs":               {func(n *fakenode.Node) { n.RecordUserNamespace(fakenode.CachePod, wideIDs) }},
+	"damaged user namespace record": {func(n *fakenode.Node) { n.Files[recordOfCache] = []byte("{") }},
+}
+
+var scopesOfFix = []string{"", "--only cpu", "/var/lib/kubelet/cpu_manager_state"}
+
+// joinedServiceNode is like serviceNode, for a node with credentials whose CPU file needs a repair.
+func joinedServiceNode(t *testing.T, state string, changes ...nodeChange) {
+	serviceNode(t, state, func(n *fakenode.Node) {
+		joinCluster(n)
+		n.ReplaceText(fakenode.CPUFile, "8,10,12", "8,10,13")
+		changedNode(n, changes...)
+	})
+}
+
+// loseDevices empties the device file of a node on which a pod has a GPU.
+func loseDevices(n *fakenode.Node) {
+	n.Files[fakenode.DeviceFile] = nil
+	n.EditAllocated(func(pods map[string]kubelet.PodResources) {
+		pods[fakenode.DPDKPod].ContainerResources["worker"].Requests["example.com/gpu"], _ = kubelet.ParseQuantity("1")
+	})
+}
+
+func TestFixKeepsAKubeletThatLacksAPrerequisite(t *testing.T) {
+	const otherFlags = "--allow-loss --kubelet-flags=--max-pods=90"
+	for fault, changes := range unmetPrerequisites {
+		t.Run(fault, func(t *testing.T) {
+			joinedServiceNode(t, "active running", changes...)
+			for _, args := range append(scopesOfFix, "--allow-loss", ownFlags, otherFlags) {
+				says(t, "fix --yes --root host "+args, exitBad, "would not come back")
+				wantVerbs(t, "")
+			}
+		})
+	}
+}
+
+func TestUndoKeepsAKubeletThatLacksAPrerequisite(t *testing.T) {
+	joinedServiceNode(t, "active running")
+	says(t, "fix --yes --root host", exitGood)
+	wantVerbs(t, "stop start")
+	setContent(t, "host/proc/swaps", noSwap+"/swap.img file 1 0 -2\n")
+	says(t, "fix --undo --yes --root host", exitBad, "swap is on", "would not come back")
+	wantVerbs(t, "")
+}
+
+// The damaged CPU file is all that keeps the kubelet from losing the devices of running pods, once the other fault is cured.
+func TestFixNeedsConsentBesideAnUnmetPrerequisite(t *testing.T) {
+	for fault, changes := range unmetPrerequisites {
+		t.Run(fault, func(t *testing.T) {
+			joinedServiceNode(t, "activating auto-restart", append(changes, loseDevices)...)
+			before := contents(t, "host")
+			for _, args := range scopesOfFix {
+				says(t, "fix --yes --root host "+args, exitBad, fault, "devices that are in use")
+				wantVerbs(t, "")
+			}
+			if contents(t, "host") != before {
+				t.Error("ckpt fix has changed the node")
+			}
+		})
+	}
+}
+
+// The node without swap is the oracle for what ckpt fix does and says beside swap.
+func TestFixWarnsAlikeBesideAnUnmetPrerequisite(t *testing.T) {
+	type outcome struct {
+		said, verbs string
+		hasWritten  bool
+	}
+	fix := func(t *testing.T, state, args string, changes ...nodeChange) (o outcome) {
+		t.Run("", func(t *testing.T) {
+			joinedServiceNode(t, state, changes...)
+			before := contentOf(t, dir+fakenode.CPUFile)
+			_, o.said = runWithInput("", strings.Fields("fix --yes --root host "+args)...)
+			verbs, _ := os.ReadFile("log") // missing if systemctl was told nothing
+			o.verbs, o.hasWritten = string(verbs), contentOf(t, dir+fakenode.CPUFile) != before
+		})
+		return o
+	}
+	risks := map[string]nodeChange{
+		"lost devices":    loseDevices,
+		"rejected pods":   withSetting("maxPods", 1),
+		"a possible loss": withUnitLine("ExecStartPre=/usr/bin/find /var/lib/kubelet -name memory_manager_state -delete"),
+	}
+	for title, risk := range risks {
+		for _, state := range effort.Few(1, []string{"inactive dead", "activating auto-restart"}) {
+			for _, args := range append(scopesOfFix, "--allow-loss", "--only cpu --allow-loss", "--only cpu -o json") {
+				want, got := fix(t, state, args, risk), fix(t, state, args, risk, turnSwapOn)
+				if got.verbs != want.verbs || got.hasWritten != want.hasWritten {
+					t.Errorf("%s, %s, %q: got %+v, want %+v", title, state, args, got, want)
+				}
+				for line := range strings.Lines(want.said) {
+					isWarning := strings.Contains(line, "impact") || strings.Contains(line, "Do not start") || strings.Contains(line, "cannot tell how")
+					if isWarning && !strings.Contains(got.said, line) {
+						t.Errorf("%s, %s, %q: the line %q is missing in:\n%s", title, state, args, line, got.said)
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestBootRepairsBesideAnUnmetPrerequisite(t *testing.T) {
+	for fault, changes := range unmetPrerequisites {
+		n := changedNode(newFakeNode(t), joinCluster, afterBoot)
+		n.ReplaceText(fakenode.CPUFile, "8,10,12", "8,10,13")
+		says(t, "fix --boot --root "+withKubelet(t, changedNode(n, changes...), false), exitGood, "Done: wrote cpu_manager_state", fault)
+	}
+}

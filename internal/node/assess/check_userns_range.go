@@ -1,0 +1,128 @@
+package assess
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/sorted"
+)
+
+// idRangeCheck is for a kubelet that exits because it refuses its range of user IDs, or because a pod has IDs outside that range.
+type idRangeCheck struct{ baseCheck }
+
+// rangeAndRules returns the range that the kubelet uses, and what it demands of that range.
+func (ch idRangeCheck) rangeAndRules() (config.IDRange, config.IDRules) {
+	rules, _ := ch.settings().IDRules()
+	if configured := ch.Node.UserNamespaces.Range; configured != nil {
+		return *configured, rules
+	}
+	return rules.DefaultRange(), rules
+}
+
+func (ch idRangeCheck) find() []problem.Problem {
+	n := ch.Node
+	mayLackSubuid := ch.nodeShowsMore() || n.SOS
+	if mayLackSubuid || !ch.readsUserNamespaces() || !ch.knowsIDsPerPod() {
+		return nil
+	}
+	if _, hasRange := ch.settings().IDRules(); !hasRange {
+		return nil
+	}
+	ids, rules := ch.rangeAndRules()
+	if rules.FaultOf(ids) != config.IDRangeIsValid {
+		return []problem.Problem{{Stops: true, Finding: finding.UserNamespaceRange.At("", ch.whyRefused())}}
+	}
+	var outside []startup.Holder
+	for uid, first := range sorted.All(ch.firstIDsOfPods()) {
+		if !ids.Contains(first) {
+			outside = append(outside, startup.Holder{Pod: uid})
+		}
+	}
+	if outside == nil {
+		return nil
+	}
+	return []problem.Problem{{Stops: true, Pods: outside, Finding: finding.UserNamespaceOutside.At("", namedPods(n, outside), ch.whereRangeIs())}}
+}
+
+// firstIDsOfPods returns the first ID of each pod, by UID. It leaves out the records that userNamespaceCheck reports.
+func (ch idRangeCheck) firstIDsOfPods() map[string]int64 {
+	perPod, _ := ch.settings().IDsPerPod()
+	firstIDs := map[string]int64{}
+	for uid, length := range ch.Node.UserNamespaces.Lengths {
+		if first, isKnown := ch.Node.UserNamespaces.FirstIDs[uid]; isKnown && int64(length) == perPod {
+			firstIDs[uid] = int64(first)
+		}
+	}
+	return firstIDs
+}
+
+func (ch idRangeCheck) whereRangeIs() string {
+	ids, _ := ch.rangeAndRules()
+	if ch.Node.UserNamespaces.Range == nil {
+		return fmt.Sprintf("without a range in /etc/subuid, this release uses the IDs %d to %d", ids.First, ids.End()-1)
+	}
+	return fmt.Sprintf("/etc/subuid gives the kubelet %d IDs, starting at %d", ids.Count, ids.First)
+}
+
+func (ch idRangeCheck) whyRefused() string {
+	ids, rules := ch.rangeAndRules()
+	fault, isDefault := rules.FaultOf(ids), ch.Node.UserNamespaces.Range == nil
+	switch {
+	case isDefault && fault == config.IDRangeUnaligned:
+		return fmt.Sprintf("%s is %d, but must be a power of two unless /etc/subuid sets a range", config.IDsPerPodField, rules.PerPod)
+	case isDefault:
+		return fmt.Sprintf("maxPods is %d, but with %s %d the IDs are enough for only %d",
+			rules.MaxPods, config.IDsPerPodField, rules.PerPod, ids.Count/rules.PerPod)
+	case fault == config.IDRangeUnaligned:
+		return fmt.Sprintf("%s, but both numbers must be positive multiples of %d", ch.whereRangeIs(), rules.PerPod)
+	case fault == config.IDRangeTooSmall:
+		return fmt.Sprintf("%s, but maxPods is %d, and each pod needs %d", ch.whereRangeIs(), rules.MaxPods, rules.PerPod)
+	}
+	return ch.whereRangeIs() + ", but this release refuses a range that reaches the last ID, 4294967295"
+}
+
+func (ch idRangeCheck) describe(p problem.Problem) Problem {
+	if isOneOf(p, finding.UserNamespaceRange) {
+		return Problem{headline: "its range of user IDs is not valid", details: []string{ch.whyRefused()}, sumsUpDetails: true}
+	}
+	return Problem{headline: podsHave(ch.Node, p.Pods, "user IDs outside the kubelet's range"), cause: ch.whereRangeIs(), details: ch.allNames(p.Pods)}
+}
+
+func (ch idRangeCheck) candidates(p problem.Problem) []candidate {
+	if isOneOf(p, finding.UserNamespaceOutside) {
+		return ch.drainingOrGoingBack(p.Pods, "the release and the range in /etc/subuid and /etc/subgid")
+	}
+	ids, rules := ch.rangeAndRules()
+	if ch.Node.UserNamespaces.Range != nil {
+		return []candidate{changing(ch.correctingRange())}
+	}
+	// maxPods gives way only if the user asks to raise it, or if no other number of IDs per pod would help.
+	perPod := rules.NearestPerPod()
+	if rules.FaultOf(ids) == config.IDRangeTooSmall && (ch.asksAbout("maxPods") || perPod == rules.PerPod) {
+		return []candidate{givingUp(ch.edit.set("maxPods", fmt.Sprint(ids.Count/rules.PerPod)))}
+	}
+	return []candidate{givingUp(ch.edit.set(config.IDsPerPodField, fmt.Sprint(perPod)))}
+}
+
+// correctingRange states the rules, and proposes no numbers. Only the operator knows which IDs other programs use.
+func (ch idRangeCheck) correctingRange() Action {
+	_, rules := ch.rangeAndRules()
+	text := fmt.Sprintf("in /etc/subuid and /etc/subgid, correct the line for kubelet. The first ID and the count must be positive "+
+		"multiples of %d, and the count must be at least %d", rules.PerPod, rules.PerPod*rules.MaxPods)
+	if rules.AvoidsLastID {
+		text += ". Their sum must be less than 4294967296"
+	}
+	if inUse := slices.Sorted(maps.Values(ch.firstIDsOfPods())); inUse != nil {
+		text += fmt.Sprintf(". The range must include the IDs %d to %d, because pods use them", inUse[0], inUse[len(inUse)-1]+rules.PerPod-1)
+	}
+	widest := rules.DefaultRange()
+	widest.Count -= widest.Count % rules.PerPod
+	return Action{Kind: Manual, Text: ch.whereToStep(inNodeShell) + text, preparesEdits: true,
+		effect: func(n *node.Snapshot) { n.UserNamespaces.Range = &widest }}
+}

@@ -1,0 +1,25 @@
+package config
+
+// FailSwapOnField is the setting that keeps the kubelet from starting on a node with swap.
+const FailSwapOnField = "failSwapOn"
+
+// RefusesSwap reports whether the kubelet exits if the node has swap.
+func (e Effective) RefusesSwap() bool { return isSet(e.setting(FailSwapOnField)) }
+
+// RotatesClientCertificate reports whether the kubelet renews its client certificate itself.
+func (e Effective) RotatesClientCertificate() bool { return isSet(e.setting("rotateCertificates")) }
+
+// RequestsServingCertificate reports whether the kubelet has the cluster sign the certificate for its HTTPS API.
+func (e Effective) RequestsServingCertificate() bool { return isSet(e.setting("serverTLSBootstrap")) }
+
+// SignsServingCertificate reports whether the kubelet uses a self-signed certificate for its HTTPS API.
+func (e Effective) SignsServingCertificate() bool {
+	hasOperatorsPair := isSet(e.setting("tlsCertFile")) || isSet(e.setting("tlsPrivateKeyFile"))
+	return !hasOperatorsPair && !e.RequestsServingCertificate()
+}
+
+// LoadsServingCertificate reports whether the kubelet loads that certificate at its start. A kubelet that watches the file does so
+// even if its server is off.
+func (e Effective) LoadsServingCertificate() bool {
+	return isSet(e.setting("enableServer")) || e.GateOn("ReloadKubeletServerCertificateFile")
+}

@@ -1,0 +1,46 @@
+package message
+
+import "github.com/kubeckpt/ckpt/internal/kubelet/finding"
+
+var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stops, Codes: codes(finding.CredentialUnusable), Entries: []Entry{{
+	ID:    "swap-on",
+	Texts: []Text{"running with swap on is not supported"},
+	Says:  "swap is on",
+	Cause: "turn swap off, or set failSwapOn to false",
+	Codes: codes(finding.SwapOn),
+}, {
+	ID:    "bootstrap-kubeconfig-unusable",
+	Texts: []Text{"unable to load bootstrap kubeconfig"},
+	Says:  "it has no valid credentials",
+	Cause: "the likely cause is an expired or damaged client certificate; kubeadm deletes the bootstrap kubeconfig on purpose",
+}, {
+	ID:    "credential-missing",
+	Texts: []Text{"kubeconfig: stat {path}: no such file", "unable to read client-cert {path} for {} no such file"},
+	Says:  "{path} is missing",
+	Cause: "put the file back, or get new credentials",
+	Rank:  Common,
+}, {
+	ID: "certificate-damaged",
+	// Only a starting kubelet prints "certificate manager". A running one logs the rest if it cannot store a new certificate, and goes on.
+	Texts: []Text{`certificate manager: could not convert data from "{path}"`},
+	Says:  "{path} is damaged",
+	Cause: "replace a client certificate, or delete a server certificate",
+}, {
+	ID: "serving-pair-unusable",
+	Texts: []Text{"failed to initialize file based certificate manager", `"Failed to listen and serve" err="tls: {}`,
+		"kubelet dependencies: error reading {}, certificate and key"},
+	Says:  "its serving certificate or key is damaged or missing",
+	Cause: "if the kubelet made them, delete both",
+}, {
+	ID:    "user-namespace-range",
+	Texts: []Text{"kubelet user assigned {error}"},
+	Says:  "it refuses its range of user IDs: {error}",
+	Cause: "check /etc/subuid, maxPods and userNamespaces.idsPerPod",
+	Codes: codes(finding.UserNamespaceRange),
+}, {
+	ID:    "user-namespace-outside",
+	Texts: []Text{"record pod mappings{}: id {id} is out of range"},
+	Says:  "a pod has user IDs outside the kubelet's range",
+	Cause: "possibly /etc/subuid or the release has changed",
+	Codes: codes(finding.UserNamespaceOutside),
+}}}
