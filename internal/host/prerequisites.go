@@ -70,17 +70,17 @@ func readCredentials(files nodeFiles, args []string) (found node.Credentials) {
 		if input.IsAbsent(err) && hasJoined && !canBootstrap {
 			found.MissingKubeconfig = secret.Path(kubeconfig)
 		}
-		if bytes.Contains(content, []byte(path.Join(dir, string(node.ClientCertificate)))) {
-			pair, err := read(node.ClientCertificate) // only once, because a rotation may replace the file
-			switch expiry, loads := loadPair(pair, pair); {
-			case input.IsAbsent(err) && !canBootstrap:
-				faults[node.ClientCertificate] = node.CredentialMissing
-			case err != nil:
-			case !loads:
-				faults[node.ClientCertificate], found.CanBootstrap = node.CredentialDamaged, canBootstrap
-			case time.Now().After(expiry) && bootstrap != "" && !canBootstrap: // without the flag, the kubelet does not check the date
-				faults[node.ClientCertificate], found.Expiry = node.CredentialExpired, expiry
-			}
+		isInKubeconfig := bytes.Contains(content, []byte(path.Join(dir, string(node.ClientCertificate))))
+		isNeeded := isInKubeconfig && !canBootstrap
+		pair, err := read(node.ClientCertificate) // only once, because a rotation may replace the file
+		switch expiry, loads := loadPair(pair, pair); {
+		case input.IsAbsent(err) && isNeeded:
+			faults[node.ClientCertificate] = node.CredentialMissing
+		case err != nil:
+		case !loads:
+			faults[node.ClientCertificate], found.OnlyStopsRotation = node.CredentialDamaged, !isNeeded
+		case time.Now().After(expiry) && isNeeded && bootstrap != "": // without the flag, the kubelet does not check the date
+			faults[node.ClientCertificate], found.Expiry = node.CredentialExpired, expiry
 		}
 	}
 

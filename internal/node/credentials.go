@@ -11,8 +11,8 @@ type Credentials struct {
 	Faults map[CredentialFile]CredentialFault
 	// Expiry is when the client certificate expired, or zero.
 	Expiry time.Time
-	// CanBootstrap is set if the client certificate is damaged, and the kubelet has a bootstrap kubeconfig.
-	CanBootstrap bool
+	// OnlyStopsRotation is set if the client certificate is damaged, but only a kubelet that rotates it has to load it.
+	OnlyStopsRotation bool
 	// MissingKubeconfig is the path of the kubeconfig if the kubelet needs that file and it does not exist.
 	MissingKubeconfig string
 }

@@ -52,6 +52,12 @@ func TestFixKeepsAKubeletThatLacksAPrerequisite(t *testing.T) {
 	}
 }
 
+func TestFixPointsToTheCure(t *testing.T) {
+	n := joinedNode(t, turnSwapOn)
+	n.Files[fakenode.CPUFile] = nil
+	says(t, "fix --yes --root "+withKubelet(t, n, true), exitBad, "swapoff", `Start with the step marked "fix"`)
+}
+
 func TestUndoKeepsAKubeletThatLacksAPrerequisite(t *testing.T) {
 	joinedServiceNode(t, "active running")
 	says(t, "fix --yes --root host", exitGood)

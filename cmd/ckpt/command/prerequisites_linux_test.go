@@ -35,7 +35,7 @@ const (
 
 	bootstrapFlag = "--bootstrap-kubeconfig=/" + bootstrapFile
 	kubeadmsGuide = `"Kubelet client certificate rotation fails"`
-	noRestart     = "Leave out its restart of the kubelet"
+	noRestart     = "Leave out that section's restart of the kubelet"
 )
 
 // signedBy returns a certificate and its key as PEM.
@@ -171,15 +171,34 @@ func TestSwapStep(t *testing.T) {
 	allowed := "verify --set failSwapOn=true --root " + withKubelet(t, joinedNode(t, turnSwapOn, withSetting("failSwapOn", false)), true)
 	saysInOrder(t, allowed, "swapoff", "apply your change")
 	saysNot(t, allowed, "failSwapOn: false")
+}
 
-	// The drain needs a kubelet.
-	down := withKubelet(t, joinedNode(t, turnSwapOn), false)
-	saysInOrder(t, "verify --set cpuManagerPolicy=none --root "+down, "swapoff", "start the kubelet", "kubectl drain")
+// systemd starts a failing kubelet as soon as the fault is cured, and a drain needs a kubelet that works.
+func TestPlannedChangeBesideAnUnmetPrerequisite(t *testing.T) {
+	const policyOff, askAgain = "--set cpuManagerPolicy=none", "follow its advice until the node is Ready"
+	emptyCPUFile, tooManyPods := func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = nil }, withSetting("maxPods", 1)
+	verify := func(args string, runs bool, changes ...nodeChange) string {
+		return "verify " + args + " --root " + withKubelet(t, joinedNode(t, changes...), runs)
+	}
+	saysInOrder(t, verify(policyOff, false, turnSwapOn), "fix    on the node: turn swap off", "start the kubelet", "kubectl drain")
+	saysInOrder(t, verify(policyOff, false, turnSwapOn, tooManyPods), askAgain, "kubectl drain")
+	saysInOrder(t, verify("--set maxPods=120", false, turnSwapOn, tooManyPods), "systemctl stop", "swapoff", "apply your change", "start the kubelet")
+	saysNot(t, verify("--set maxPods=120", false, turnSwapOn), "systemctl stop")
+	saysInOrder(t, verify(policyOff, false, turnSwapOn, emptyCPUFile), "swapoff", "ckpt fix", "kubectl drain")
+	noCPUFile := func(n *fakenode.Node) { delete(n.Files, fakenode.CPUFile) }
+	saysInOrder(t, verify(policyOff, false, turnSwapOn, noCPUFile, withKubeletFlag("--acme")), "systemctl stop", "swapoff", "ckpt fix", "kubectl drain")
+
+	// A running kubelet cannot authenticate with an expired certificate.
+	expired := verify(policyOff, true, expireClient)
+	saysInOrder(t, expired, "expired on", askAgain, "kubectl drain")
+	saysNot(t, expired, kubeadmsGuide)
+	saysNot(t, verify("", true, expireClient, withIDRange(defaultIDs, 110*defaultIDs), withRecordAt(lastBlock)), "kubectl drain")
 }
 
 func TestClientCredentials(t *testing.T) {
 	damage, canBootstrap, noRotation := withNodeFile(clientPair, ""), withNodeFile(bootstrapFile, "{}"), withSetting("rotateCertificates", false)
 	noBootstrapFlag := withKubeletFlag("--bootstrap-kubeconfig=")
+	otherCertificate := withNodeFile(ownKubeconfig, "client-certificate-data: LS0t")
 	isDamaged := "/" + clientPair + " is damaged"
 	moveDirectory := func(n *fakenode.Node) {
 		withKubeletFlag("--cert-dir=/data/certs/")(n)
@@ -200,6 +219,9 @@ func TestClientCredentials(t *testing.T) {
 		"damaged with a bootstrap file":       good(damage, canBootstrap).butSays(isDamaged),
 		"the same without rotation":           good(damage, canBootstrap, noRotation),
 		"the same with rotation by a flag":    good(damage, canBootstrap, noRotation, withKubeletFlag("--rotate-certificates")).butSays(isDamaged),
+		"damaged, and not in the kubeconfig":  good(damage, otherCertificate).butSays(isDamaged),
+		"the same, and not rotated":           good(damage, otherCertificate, noRotation),
+		"damaged without a kubeconfig":        good(damage, withoutNodeFile(ownKubeconfig)).butSays(isDamaged, "does not exist", clientPair+" and /"+ownKubeconfig+" back"),
 		"missing":                             good(withoutNodeFile(clientPair)).butSays("/" + clientPair + " is missing"),
 		"missing without the flag":            good(withoutNodeFile(clientPair), noBootstrapFlag).butSays("is missing"),
 		"missing with a bootstrap file":       good(withoutNodeFile(clientPair), canBootstrap),
@@ -210,14 +232,15 @@ func TestClientCredentials(t *testing.T) {
 		"no kubeconfig, but a bootstrap file": good(withoutNodeFile(ownKubeconfig), canBootstrap),
 
 		// The remaining cases follow the kubelet's source, or are left unchecked on purpose.
-		"a key of ML-DSA":                   good(useMLDSA),
-		"another directory":                 good(moveDirectory).butSays("/data/certs/kubelet-client-current.pem is damaged"),
-		"a file that is not in use":         good(damage, withNodeFile(ownKubeconfig, "{}")),
-		"a file that cannot be read":        good(withoutNodeFile(clientPair), withNodeFile(clientPair+"/", "")),
-		"a standalone kubelet":              good(damage, withKubeletFlag("--kubeconfig=")),
-		"a relative path":                   good(expireClient, withKubeletFlag("--bootstrap-kubeconfig=bootstrap.conf")),
-		"no directory for the kubeconfig":   good(withKubeletFlag("--kubeconfig=/elsewhere/kubelet.conf")),
-		"no directory for the certificates": good(withoutNodeFile(ownKubeconfig), withKubeletFlag("--cert-dir=/elsewhere")),
+		"a key of ML-DSA":                    good(useMLDSA),
+		"another directory":                  good(moveDirectory).butSays("/data/certs/kubelet-client-current.pem is damaged"),
+		"missing, and not in the kubeconfig": good(withoutNodeFile(clientPair), otherCertificate),
+		"expired, and not in the kubeconfig": good(expireClient, otherCertificate),
+		"a file that cannot be read":         good(withoutNodeFile(clientPair), withNodeFile(clientPair+"/", "")),
+		"a standalone kubelet":               good(damage, withKubeletFlag("--kubeconfig=")),
+		"a relative path":                    good(expireClient, withKubeletFlag("--bootstrap-kubeconfig=bootstrap.conf")),
+		"no directory for the kubeconfig":    good(withKubeletFlag("--kubeconfig=/elsewhere/kubelet.conf")),
+		"no directory for the certificates":  good(withoutNodeFile(ownKubeconfig), withKubeletFlag("--cert-dir=/elsewhere")),
 	})
 }
 
@@ -364,7 +387,7 @@ func TestExplainPrerequisiteErrors(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		running + `running with swap on is not supported, please disable swap or set --fail-swap-on flag to false"`: "swap is on",
-		running + "unable to load bootstrap kubeconfig: stat /" + bootstrapFile + noFile + `"`:                      "likely cause is an expired",
+		running + "unable to load bootstrap kubeconfig: stat /" + bootstrapFile + noFile + `"`:                      "likely an expired",
 		running + "unable to load kubeconfig: stat /" + ownKubeconfig + noFile + `"`:                                ownKubeconfig + " is missing",
 		running + "invalid kubeconfig: invalid configuration: [unable to read client-cert /" + clientPair + " for u due to open /" + clientPair + noFile +
 			`, unable to read client-key]"`: clientPair + " is missing",
@@ -372,9 +395,9 @@ func TestExplainPrerequisiteErrors(t *testing.T) {
 		creating + `failed to initialize certificate manager: failed to initialize server certificate manager: could not convert data from \"/` +
 			serverPair + noPEM: serverPair + " is damaged",
 		creating + "failed to initialize file based certificate manager: unable to set up dynamic certificate manager for kubelet server cert files: " +
-			`tls: private key does not match public key"`: "delete both",
-		`"Failed to listen and serve" err="tls: failed to find any PEM data in certificate input"`:                                       "delete both",
-		failed + "construct kubelet dependencies: error reading /" + selfSignedKey + `, certificate and key must be supplied as a pair"`: "delete both",
+			`tls: private key does not match public key"`: "delete kubelet.crt",
+		`"Failed to listen and serve" err="tls: failed to find any PEM data in certificate input"`:                                       "delete kubelet.crt",
+		failed + "construct kubelet dependencies: error reading /" + selfSignedKey + `, certificate and key must be supplied as a pair"`: "delete kubelet.crt",
 		userns + `kubelet user assigned IDs are not enough to support 110 pods"`:                                                         "/etc/subuid",
 		userns + `kubelet user assigned ID 65536 with assigned IDs length 4294901760 ends past the last mappable ID 4294967294"`:         "/etc/subuid",
 		userns + `record pod mappings: id 1357774848 is out of range"`:                                                                   "outside the kubelet's range",

@@ -61,7 +61,7 @@ func TestRangeOfUserIDs(t *testing.T) {
 		"three blocks":             good(withIDsPerPod(3*defaultIDs)).butSays("power of two", "set idsPerPod: 262144"),
 		"three blocks in a range":  good(withIDsPerPod(3*defaultIDs), withIDRange(3*defaultIDs, 330*defaultIDs)),
 		"three blocks are ignored": good(withIDsPerPod(3*defaultIDs), withRelease("1.34")),
-		"too many IDs for a pod":   good(withIDsPerPod(1<<26)).butSays("enough for only 63", "set idsPerPod: 33554432"),
+		"too many IDs for a pod":   good(withIDsPerPod(1<<26)).butSays("enough for 63 pods", "set idsPerPod: 33554432"),
 		"too many pods":            good(withSetting("maxPods", 65536)).butSays("set maxPods: 65535"),
 
 		"a record at the start":     good(fits, withRecordAt(defaultIDs)),
@@ -83,6 +83,9 @@ func TestRangeOfUserIDs(t *testing.T) {
 	saysInOrder(t, verify(true, tooSmall, gate("true"))+" --kubelet 1.30", "range of user IDs")
 	saysNot(t, verify(true, tooSmall, gate("true"))+" --kubelet 1.29", "range of user IDs")
 	saysNot(t, verify(true, withIDsPerPod(defaultIDs+1)), "range of user IDs") // the setting itself is invalid
+	inNoValidRange := verify(true, toTheEnd, inLastBlock, withVersion("1.37.3"))
+	saysInOrder(t, inNoValidRange, "reaches the last ID", "at most the IDs 65536 to 4294901759", "kubectl drain", correct)
+	saysNot(t, inNoValidRange, "must include")
 	// Taking back the setting cures the range too.
 	saysNot(t, verify(true, fits, withRecordAt(defaultIDs), withIDsPerPod(wideIDs)), correct)
 }

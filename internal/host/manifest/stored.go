@@ -70,7 +70,7 @@ type storedCredentials struct {
 	Dir               string                                       `json:"dir,omitzero"`
 	Faults            map[node.CredentialFile]node.CredentialFault `json:"faults,omitzero"`
 	Expiry            time.Time                                    `json:"expiry,omitzero"`
-	CanBootstrap      bool                                         `json:"canBootstrap,omitzero"`
+	OnlyStopsRotation bool                                         `json:"onlyStopsRotation,omitzero"`
 	MissingKubeconfig string                                       `json:"missingKubeconfig,omitzero"`
 }
 

@@ -50,6 +50,8 @@ func (r Request) refusalOf(p *Plan) Refusal {
 		return NotRefused
 	case r.Boot || !fix.Before.WithPrerequisitesMet().Main.AdvisesFix():
 		return OtherAdvice
+	case fix.RestartHarms() && fix.After.LacksPrerequisite(): // the advice begins with the cure, and --allow-loss would not help
+		return OtherAdvice
 	case fix.RestartHarms() || fix.StartEndangersPods():
 		return Loss
 	}

@@ -67,6 +67,6 @@ var (
 	UserNamespaceOutside = Row{"user-namespace-outside", Error, "the user IDs of %s are outside the kubelet's range: %s",
 		"go back to the earlier release and /etc/subuid, and drain the node before you change them"}
 
-	SwapOn             = Row{"swap-on", Error, "swap is on, and failSwapOn is true", "turn swap off, or set failSwapOn to false"}
+	SwapOn             = Row{"swap-on", Error, "swap is on while failSwapOn is true", "turn swap off, or set failSwapOn to false"}
 	CredentialUnusable = Row{"credential-unusable", Error, "%s", "put the file back, or have the kubelet get a new one"}
 )

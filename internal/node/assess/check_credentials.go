@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // credentialCheck is for a kubelet that exits because of its kubeconfig, or of a certificate that it manages itself.
@@ -23,7 +24,7 @@ const (
 	missingKubeconfig problem.Cause = "missing-kubeconfig"
 )
 
-// find returns the client's problem last, because its step may restart the kubelet.
+// find returns the client's problems last, because their step may restart the kubelet.
 func (ch credentialCheck) find() (found []problem.Problem) {
 	c := ch.Node.Credentials
 	asksAboutOtherFiles := ch.asksAbout("cert-dir", "kubeconfig", "bootstrap-kubeconfig")
@@ -52,14 +53,14 @@ func (ch credentialCheck) find() (found []problem.Problem) {
 	}
 
 	client := ch.pathOf(node.ClientCertificate)
-	// A kubelet that rotates its certificate loads the old one first, even if it can bootstrap.
-	replacesDamagedPair := c.CanBootstrap && !settings.RotatesClientCertificate()
+	isUnused := c.OnlyStopsRotation && !settings.RotatesClientCertificate()
 	switch fault := c.Faults[node.ClientCertificate]; {
 	case fault == node.CredentialExpired:
 		add(badClientPair, client, client+" expired on "+c.Expiry.UTC().Format(time.DateOnly+" at 15:04 MST"))
-	case fault != "" && !replacesDamagedPair:
+	case fault != "" && !isUnused:
 		add(badClientPair, client, client+" is "+string(fault))
-	case c.MissingKubeconfig != "":
+	}
+	if c.MissingKubeconfig != "" {
 		add(missingKubeconfig, c.MissingKubeconfig, c.MissingKubeconfig+" does not exist")
 	}
 	return found
@@ -70,14 +71,14 @@ func (ch credentialCheck) pathOf(file node.CredentialFile) string {
 }
 
 func (ch credentialCheck) describe(p problem.Problem) Problem {
-	d := Problem{headline: "its serving certificate is unusable", details: []string{p.Finding.Message}, sumsUpDetails: true}
+	d := Problem{headline: "the serving certificate is unusable", details: []string{p.Finding.Message}, sumsUpDetails: true}
 	switch {
 	case p.Cause == missingKubeconfig:
-		d.headline = "its kubeconfig is missing"
+		d.headline = "the kubeconfig is missing"
 	case p.Cause == badClientPair && ch.Node.Credentials.Expiry.IsZero():
-		d.headline = "its client certificate is unusable"
+		d.headline = "the client certificate is unusable"
 	case p.Cause == badClientPair:
-		d.headline = "its client certificate has expired"
+		d.headline = "the client certificate has expired"
 	}
 	return d
 }
@@ -93,15 +94,28 @@ func (ch credentialCheck) candidates(p problem.Problem) []candidate {
 		return []candidate{changing(ch.deleting(node.ServerCertificate), Action{Kind: Manual, Text: approve, when: afterwards})}
 	}
 	text := `get new credentials for the kubelet. With kubeadm, follow the section "Kubelet client certificate rotation fails" ` +
-		"in its troubleshooting guide"
+		"in kubeadm's troubleshooting guide"
 	if ch.Node.Credentials.Expiry.IsZero() { // a backup would have expired too
-		text = "put " + p.Path + " back, or " + text
+		text = "put " + ch.clientFiles() + " back from a backup, or " + text
 	}
-	renew := Action{Kind: Manual, Text: text, guideRestartsKubelet: true, effect: func(n *node.Snapshot) {
-		n.Credentials.MissingKubeconfig = ""
-		forgetCredentialFaults(n, node.ClientCertificate)
-	}}
-	return []candidate{changing(renew)}
+	return []candidate{changing(Action{Kind: Manual, Text: text, guideRestartsKubelet: true, effect: renewClientCredentials})}
+}
+
+// renewClientCredentials changes the snapshot n as if the kubeconfig and the client certificate were in order.
+func renewClientCredentials(n *node.Snapshot) {
+	n.Credentials.MissingKubeconfig = ""
+	forgetCredentialFaults(n, node.ClientCertificate)
+}
+
+// clientFiles names the bad files of the client. One step replaces them all.
+func (ch credentialCheck) clientFiles() string {
+	var files []string
+	for _, p := range ch.find() {
+		if p.Cause == badClientPair || p.Cause == missingKubeconfig {
+			files = append(files, p.Finding.Path)
+		}
+	}
+	return words.And(files...)
 }
 
 // deleting returns the action that deletes files which the kubelet makes again.
@@ -110,9 +124,9 @@ func (ch credentialCheck) deleting(files ...node.CredentialFile) Action {
 	for _, file := range files {
 		command += " " + termtext.ShellPath(ch.pathOf(file))
 	}
-	remove := commandAction(DeleteFile, command, func(n *node.Snapshot) { forgetCredentialFaults(n, files...) })
+	remove := commandAction(Manual, command, func(n *node.Snapshot) { forgetCredentialFaults(n, files...) })
 	remove.Text = ch.whereToStep(inNodeShell) + command
-	remove.when, remove.preparesEdits = editing, true // ckpt fix needs a kubelet that can start
+	remove.preparesEdits = true
 	return remove
 }
 
@@ -132,6 +146,6 @@ func withoutEarlyRestart(actions []Action) []Action {
 		return actions
 	}
 	actions = slices.Clone(actions)
-	actions[i].Text += ". Leave out its restart of the kubelet, because more steps follow"
+	actions[i].Text += ". Leave out that section's restart of the kubelet, because more steps follow"
 	return actions
 }

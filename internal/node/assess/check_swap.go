@@ -20,7 +20,7 @@ func (ch swapCheck) find() []problem.Problem {
 // candidates leaves the choice to the operator, and has no command for scripts. swapoff can run the node out of memory.
 func (ch swapCheck) candidates(p problem.Problem) []candidate {
 	cure := Action{Kind: Manual, preparesEdits: true, effect: func(n *node.Snapshot) { n.SwapIsOn = false }}
-	cure.Text = ch.whereToStep(inNodeShell) + "turn swap off with swapoff -a, and keep it off after a reboot, for example in /etc/fstab"
+	cure.Text = ch.whereToStep(inNodeShell) + "turn swap off with sudo swapoff -a, and keep it off after a reboot, for example in /etc/fstab"
 	if !ch.asksAbout(p.Field) {
 		allow := ch.edit.set(p.Field, "false")
 		cure.Text += ". To keep swap instead, " + allow.Text

@@ -11,6 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // idRangeCheck is for a kubelet that exits because it refuses its range of user IDs, or because a pod has IDs outside that range.
@@ -63,9 +64,9 @@ func (ch idRangeCheck) firstIDsOfPods() map[string]int64 {
 }
 
 func (ch idRangeCheck) whereRangeIs() string {
-	ids, _ := ch.rangeAndRules()
-	if ch.Node.UserNamespaces.Range == nil {
-		return fmt.Sprintf("without a range in /etc/subuid, this release uses the IDs %d to %d", ids.First, ids.End()-1)
+	ids, rules := ch.rangeAndRules()
+	if ids == rules.DefaultRange() && rules.FaultOf(ids) == config.IDRangeIsValid {
+		return fmt.Sprintf("this release uses at most the IDs %d to %d, whatever /etc/subuid says", ids.First, ids.End()-1)
 	}
 	return fmt.Sprintf("/etc/subuid gives the kubelet %d IDs, starting at %d", ids.Count, ids.First)
 }
@@ -73,23 +74,24 @@ func (ch idRangeCheck) whereRangeIs() string {
 func (ch idRangeCheck) whyRefused() string {
 	ids, rules := ch.rangeAndRules()
 	fault, isDefault := rules.FaultOf(ids), ch.Node.UserNamespaces.Range == nil
+	fitting := int(ids.Count / rules.PerPod)
+	shortage := fmt.Sprintf("enough for %d %s, but maxPods is %d", fitting, words.Plural(fitting, "pod", "pods"), rules.MaxPods)
 	switch {
 	case isDefault && fault == config.IDRangeUnaligned:
 		return fmt.Sprintf("%s is %d, but must be a power of two unless /etc/subuid sets a range", config.IDsPerPodField, rules.PerPod)
 	case isDefault:
-		return fmt.Sprintf("maxPods is %d, but with %s %d the IDs are enough for only %d",
-			rules.MaxPods, config.IDsPerPodField, rules.PerPod, ids.Count/rules.PerPod)
+		return fmt.Sprintf("with %s %d, the IDs are %s", config.IDsPerPodField, rules.PerPod, shortage)
 	case fault == config.IDRangeUnaligned:
 		return fmt.Sprintf("%s, but both numbers must be positive multiples of %d", ch.whereRangeIs(), rules.PerPod)
 	case fault == config.IDRangeTooSmall:
-		return fmt.Sprintf("%s, but maxPods is %d, and each pod needs %d", ch.whereRangeIs(), rules.MaxPods, rules.PerPod)
+		return ch.whereRangeIs() + ". That is " + shortage
 	}
 	return ch.whereRangeIs() + ", but this release refuses a range that reaches the last ID, 4294967295"
 }
 
 func (ch idRangeCheck) describe(p problem.Problem) Problem {
 	if isOneOf(p, finding.UserNamespaceRange) {
-		return Problem{headline: "its range of user IDs is not valid", details: []string{ch.whyRefused()}, sumsUpDetails: true}
+		return Problem{headline: "the range of user IDs is not valid", details: []string{ch.whyRefused()}, sumsUpDetails: true}
 	}
 	return Problem{headline: podsHave(ch.Node, p.Pods, "user IDs outside the kubelet's range"), cause: ch.whereRangeIs(), details: ch.allNames(p.Pods)}
 }
@@ -118,11 +120,12 @@ func (ch idRangeCheck) correctingRange() Action {
 	if rules.AvoidsLastID {
 		text += ". Their sum must be less than 4294967296"
 	}
-	if inUse := slices.Sorted(maps.Values(ch.firstIDsOfPods())); inUse != nil {
-		text += fmt.Sprintf(". The range must include the IDs %d to %d, because pods use them", inUse[0], inUse[len(inUse)-1]+rules.PerPod-1)
-	}
 	widest := rules.DefaultRange()
 	widest.Count -= widest.Count % rules.PerPod
+	// A pod that no valid range can include is a problem of its own.
+	if inUse := filter(slices.Sorted(maps.Values(ch.firstIDsOfPods())), widest.Contains); len(inUse) > 0 {
+		text += fmt.Sprintf(". The range must include the IDs %d to %d, because pods use them", inUse[0], inUse[len(inUse)-1]+rules.PerPod-1)
+	}
 	return Action{Kind: Manual, Text: ch.whereToStep(inNodeShell) + text, preparesEdits: true,
 		effect: func(n *node.Snapshot) { n.UserNamespaces.Range = &widest }}
 }

@@ -104,6 +104,9 @@ func isRealDespiteDamage(s *Scenario, p problem.Problem) bool {
 // can be brought up, needs are the actions that do so before the drain.
 func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 	switch {
+	case x.node.Node.Kubelet.Running && !x.node.Node.Credentials.Expiry.IsZero(): // the kubelet cannot report that its pods have ended
+		const text = "the drain needs valid credentials, so first run ckpt verify without your change, and follow its advice until the node is Ready"
+		return []Action{{Kind: Manual, Text: text, when: reviving, effect: renewClientCredentials}}, x.node.Planned
 	case x.node.Node.Kubelet.Running:
 		return nil, true
 	case x.node.Planned:
@@ -112,6 +115,12 @@ func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 	// A copy of the node's files does not show whether the kubelet runs. It may, unless its simulated start fails.
 	mayRun := x.node.lacksLiveEvidence() && x.node.Start.Error == ""
 	return nil, mayRun
+}
+
+// onlyNeedsQuickCures reports whether swap or the credentials stop the kubelet, and nothing else is wrong.
+func (ch checker) onlyNeedsQuickCures() bool {
+	isOther := func(p problem.Problem) bool { return !isOneOf(p, finding.SwapOn, finding.CredentialUnusable) }
+	return ch.stops() && !slices.ContainsFunc(ch.harmfulProblems(), isOther)
 }
 
 // canDrainWithInstalledKubelet reports whether the node can be drained before a planned upgrade or change of settings,
@@ -123,7 +132,7 @@ func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 // by starting the kubelet.
 func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) {
 	installed := x.node.installedScenario()
-	if installed == nil || (installed.Start.Error == "" && !slices.ContainsFunc(newChecker(installed).problems(), isUnmetPrerequisite)) {
+	if installed == nil || (installed.Start.Error == "" && !newChecker(installed).onlyNeedsQuickCures()) {
 		if x.node.lacksLiveEvidence() { // nothing shows that it is down
 			return nil, true
 		}

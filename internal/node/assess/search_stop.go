@@ -18,7 +18,7 @@ import (
 // it sets needsStop, and the caller puts a stop of the kubelet first. Talos cannot stop its kubelet, so there it reorders the actions.
 func (t *trial) againstEarlyStart(actions []Action) (ordered []Action, needsStop bool) {
 	actions = slices.Concat(filter(actions, t.precedesEdits), slices.DeleteFunc(slices.Clone(actions), t.precedesEdits))
-	if !t.search.mayRestartByItself() || t.firstRiskyStart(actions) == never {
+	if !t.search.mayRestartByItself() || (t.firstRiskyStart(actions) == never && !t.cureRisksStartWithoutChange(actions)) {
 		return actions, false
 	}
 	if !t.search.node.Node.IsTalos() {
@@ -36,7 +36,25 @@ func (t *trial) againstEarlyStart(actions []Action) (ordered []Action, needsStop
 
 // precedesEdits reports whether a has to come before all edits. An edit makes Talos delete a CPU file that lists offline CPUs.
 func (t *trial) precedesEdits(a Action) bool {
-	return a.preparesEdits || (a.bringsCPUsOnline() && deletionOf(t.search.node.Node, startup.CPUManagerState).When == node.IfUnfit)
+	if a.preparesEdits {
+		return !a.preparesDrain() // the steps before a drain are in order already
+	}
+	return a.bringsCPUsOnline() && deletionOf(t.search.node.Node, startup.CPUManagerState).When == node.IfUnfit
+}
+
+// cureRisksStartWithoutChange reports whether the installed kubelet can start and harm pods once its prerequisites are met, before the
+// planned change is made. firstRiskyStart misses that start, because it simulates only the changed node.
+func (t *trial) cureRisksStartWithoutChange(actions []Action) bool {
+	if !t.search.node.Planned || slices.ContainsFunc(actions, Action.preparesDrain) {
+		return false
+	}
+	installed := t.search.node.installedScenario()
+	if installed == nil || !slices.ContainsFunc(newChecker(installed).problems(), isUnmetPrerequisite) {
+		return false
+	}
+	cured := installed.derived(installed.Node)
+	cured.assumesPrerequisites = true
+	return newChecker(cured).evidence().startEndangersPods()
 }
 
 // withLatestStart reorders the edits among the actions so that a risky start comes as late as possible. The kubelet keeps

@@ -12,7 +12,7 @@ var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stop
 	ID:    "bootstrap-kubeconfig-unusable",
 	Texts: []Text{"unable to load bootstrap kubeconfig"},
 	Says:  "it has no valid credentials",
-	Cause: "the likely cause is an expired or damaged client certificate; kubeadm deletes the bootstrap kubeconfig on purpose",
+	Cause: "likely an expired or damaged client certificate; kubeadm deletes the bootstrap kubeconfig on purpose",
 }, {
 	ID:    "credential-missing",
 	Texts: []Text{"kubeconfig: stat {path}: no such file", "unable to read client-cert {path} for {} no such file"},
@@ -30,7 +30,7 @@ var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stop
 	Texts: []Text{"failed to initialize file based certificate manager", `"Failed to listen and serve" err="tls: {}`,
 		"kubelet dependencies: error reading {}, certificate and key"},
 	Says:  "its serving certificate or key is damaged or missing",
-	Cause: "if the kubelet made them, delete both",
+	Cause: "if they are self-signed, delete kubelet.crt and kubelet.key",
 }, {
 	ID:    "user-namespace-range",
 	Texts: []Text{"kubelet user assigned {error}"},
