@@ -123,6 +123,14 @@ func TestFixWarnsAlikeBesideAnUnmetPrerequisite(t *testing.T) {
 	}
 }
 
+// The cure of a prerequisite does not keep any pod from being rejected.
+func TestCureOfAPrerequisiteAvoidsNoImpact(t *testing.T) {
+	joinedServiceNode(t, "inactive dead", withSetting("maxPods", 1), withIDsPerPod(3*defaultIDs))
+	const line = "fix --dry-run --allow-loss --root host"
+	saysInOrder(t, line, "to avoid this impact")
+	saysNot(t, line, "set idsPerPod")
+}
+
 func TestBootRepairsBesideAnUnmetPrerequisite(t *testing.T) {
 	for fault, changes := range unmetPrerequisites {
 		n := changedNode(newFakeNode(t), joinCluster, afterBoot)

@@ -167,6 +167,7 @@ func TestSwapStep(t *testing.T) {
 		t.Errorf("want the finding swap-on, and no command for scripts:\n%s", out)
 	}
 	saysInOrder(t, "verify --set maxPods=50 --root "+root, "swapoff", "apply your change")
+	saysInOrder(t, "verify --root "+root, "also check the ConfigMap")
 
 	allowed := "verify --set failSwapOn=true --root " + withKubelet(t, joinedNode(t, turnSwapOn, withSetting("failSwapOn", false)), true)
 	saysInOrder(t, allowed, "swapoff", "apply your change")
@@ -184,6 +185,8 @@ func TestPlannedChangeBesideAnUnmetPrerequisite(t *testing.T) {
 	saysInOrder(t, verify(policyOff, false, turnSwapOn, tooManyPods), askAgain, "kubectl drain")
 	saysInOrder(t, verify("--set maxPods=120", false, turnSwapOn, tooManyPods), "systemctl stop", "swapoff", "apply your change", "start the kubelet")
 	saysNot(t, verify("--set maxPods=120", false, turnSwapOn), "systemctl stop")
+	saysNot(t, verify(policyOff, false, turnSwapOn, tooManyPods), "systemctl stop")
+	saysInOrder(t, verify("--set maxPods=120", true, withNodeFile(selfSignedCert, "")), "sudo rm", "apply your change")
 	saysInOrder(t, verify(policyOff, false, turnSwapOn, emptyCPUFile), "swapoff", "ckpt fix", "kubectl drain")
 	noCPUFile := func(n *fakenode.Node) { delete(n.Files, fakenode.CPUFile) }
 	saysInOrder(t, verify(policyOff, false, turnSwapOn, noCPUFile, withKubeletFlag("--acme")), "systemctl stop", "swapoff", "ckpt fix", "kubectl drain")
@@ -331,19 +334,28 @@ func TestPrerequisitesThatAreNotChecked(t *testing.T) {
 	startedBy := func(command string) nodeChange {
 		return withNodeFile(kubeletUnit, "[Service]\nExecStart="+command+"\n")
 	}
+	rancherDefaults := func(program string) nodeChange {
+		return withNodeFile("var/lib/rancher/"+program+"/agent/etc/kubelet.conf.d/00-"+program+"-defaults.conf", plainConfig)
+	}
 	for title, changes := range map[string][]nodeChange{
 		"an sos report":   {withNodeFile("sos_commands/", "")},
-		"no unit":         {withoutNodeFile(kubeletUnit)},
+		"no unit":         {withoutNodeFile(kubeletUnit), withoutNodeFile(flagsOfKubeadm)},
 		"unknown flags":   {withUnitLine("EnvironmentFile=/etc/missing")},
-		"a broken config": {withNodeFile("etc/kubelet.d/90-site.conf", "a: b: c")},
 		"Talos when down": {withNodeFile("etc/os-release", "ID=talos\n"), withoutNodeFile(kubeletUnit), withNodeFile("etc/kubernetes/kubelet.yaml", plainConfig)},
-		"k3s":             {startedBy("/usr/bin/k3s agent"), withNodeFile("usr/bin/k3s", "\x00v1.37.2+k3s1\x00")},
-		"RKE2":            {startedBy("/usr/bin/rke2 agent"), withNodeFile("usr/bin/rke2", "\x00v1.37.2+rke2r1\x00")},
+		"k3s":             {startedBy("/usr/bin/k3s agent"), withNodeFile("usr/bin/k3s", "\x00v1.37.2+k3s1\x00"), rancherDefaults("k3s")},
+		"RKE2":            {startedBy("/usr/bin/rke2 agent"), withNodeFile("usr/bin/rke2", "\x00v1.37.2+rke2r1\x00"), rancherDefaults("rke2")},
 		"k0s": {startedBy("/usr/bin/k0s worker"), withNodeFile("usr/bin/k0s", "\x00v1.37.2+k0s.0\x00"),
 			withNodeFile("run/k0s/kubelet/config.yaml", plainConfig)},
 	} {
-		t.Run(title, func(t *testing.T) { saysNeither(t, "verify --root "+withKubelet(t, faulty(changes...), false)) })
+		t.Run(title, func(t *testing.T) {
+			root := withKubelet(t, faulty(changes...), false)
+			saysNeither(t, "verify --root "+root)
+			if strings.Contains(unzipped(t, collected(t, root)), "swapIsOn") { // an unknown answer could hide that fact
+				t.Error("the archive has the fact swapIsOn")
+			}
+		})
 	}
+	saysNeither(t, "verify --root "+withKubelet(t, faulty(withNodeFile("etc/kubelet.d/90-site.conf", "a: b: c")), false))
 }
 
 const plainConfig = "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"

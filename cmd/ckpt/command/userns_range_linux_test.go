@@ -86,6 +86,8 @@ func TestRangeOfUserIDs(t *testing.T) {
 	inNoValidRange := verify(true, toTheEnd, inLastBlock, withVersion("1.37.3"))
 	saysInOrder(t, inNoValidRange, "reaches the last ID", "at most the IDs 65536 to 4294901759", "kubectl drain", correct)
 	saysNot(t, inNoValidRange, "must include")
+	saysNot(t, verify(true, fits, withRecordAt(lastBlock), withIDsPerPod(wideIDs)), "must include") // that record has another length
+	saysInOrder(t, verify(true, tooSmall, withIDsPerPod(3*defaultIDs)), correct)
 	// Taking back the setting cures the range too.
 	saysNot(t, verify(true, fits, withRecordAt(defaultIDs), withIDsPerPod(wideIDs)), correct)
 }

@@ -48,7 +48,7 @@ func (r Request) refusalOf(p *Plan) Refusal {
 		return Loss
 	case r.Boot && fix.Plan.After.Starts: // no pod is running at boot, so a start is enough
 		return NotRefused
-	case r.Boot || !fix.Before.WithPrerequisitesMet().Main.AdvisesFix():
+	case r.Boot || !fix.Before.Main.AdvisesFix():
 		return OtherAdvice
 	case fix.RestartHarms() && fix.After.LacksPrerequisite(): // the advice begins with the cure, and --allow-loss would not help
 		return OtherAdvice

@@ -77,12 +77,8 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 	return Review(before, &plan)
 }
 
-// needsRepair reports whether the answer is bad, or would be if a start script left the state files alone. No repair
-// supplies a prerequisite, so the lack of one does not count.
-func (r *Result) needsRepair() bool {
-	met := r.WithPrerequisitesMet()
-	return met.Outcome == Bad || met.Main.hasProblems()
-}
+// needsRepair reports whether the answer is bad, or would be if a start script left the state files alone.
+func (r *Result) needsRepair() bool { return r.Outcome == Bad || r.Main.hasProblems() }
 
 // fullPlan returns the changes for the assessed node, including the optional ones. See [PlanFix] for when they only
 // undo damage.
@@ -154,7 +150,7 @@ func acceptedLosses(earlier map[string][]startup.Holder, plan *remedy.Plan) map[
 // the losses that [Fix.Costs] and [Fix.Readmission] describe.
 func (f *Fix) UnsolvedLosses() (losses []string) {
 	for _, p := range f.unsolvedProblems() {
-		d := f.After.WithPrerequisitesMet().mainChecker().describe(p)
+		d := f.After.mainChecker().describe(p)
 		text := "not solved by this fix: " + d.lossOnceStarted()
 		if d.omitsPods {
 			text += "; this affects " + namedPods(f.After.Snapshot, p.Pods)
@@ -241,8 +237,8 @@ func (f *Fix) Undecided() error {
 // Costs returns sentences that say how a change affects running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainChecker().costsOf(c) }
 
-// PoliciesDroppedByKubeadm returns the fields of the dropped policies to which the plan adapts a file, even a damaged one. It returns
-// nil for a node without kubeadm.
+// PoliciesDroppedByKubeadm returns the fields of the dropped policies, even if a damaged file records them. It returns nil for a node
+// without kubeadm.
 func (f *Fix) PoliciesDroppedByKubeadm() (fields []string) {
 	ch := f.Before.mainChecker()
 	if !mayUseKubeadmUpgrade(ch.Node) {
@@ -253,7 +249,7 @@ func (f *Fix) PoliciesDroppedByKubeadm() (fields []string) {
 		problems = slices.Concat(problems, restored.startProblems())
 	}
 	for _, p := range problems {
-		if isDroppedPolicy(ch.Scenario, p) && f.Plan.Change(p.File) != nil {
+		if isDroppedPolicy(ch.Scenario, p) {
 			fields = addOnce(fields, p.Field)
 		}
 	}
