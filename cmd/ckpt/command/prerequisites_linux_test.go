@@ -418,6 +418,9 @@ func TestExplainPrerequisiteErrors(t *testing.T) {
 			t.Errorf("%s: exit code %d, want 1, one failure and %q:\n%s", text, code, want, said)
 		}
 	}
+	if _, said := explain(running + `unable to load bootstrap kubeconfig: invalid configuration: no server found"`); strings.Contains(said, "expired") {
+		t.Errorf("a faulty bootstrap kubeconfig is blamed on the client certificate:\n%s", said)
+	}
 	// A running kubelet logs this error, by its source.
 	if _, said := explain(`"Unable to store the new cert/key pair" err="could not convert data from \"/` + clientPair + noPEM); strings.Contains(said, "did not start") {
 		t.Errorf("a failed rotation is taken for a failed start:\n%s", said)

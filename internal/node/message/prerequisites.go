@@ -9,8 +9,9 @@ var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stop
 	Cause: "turn swap off, or set failSwapOn to false",
 	Codes: codes(finding.SwapOn),
 }, {
-	ID:    "bootstrap-kubeconfig-unusable",
-	Texts: []Text{"unable to load bootstrap kubeconfig"},
+	ID: "bootstrap-kubeconfig-unusable",
+	// "stat" shows that the file is missing. Other errors of that file have other causes.
+	Texts: []Text{"unable to load bootstrap kubeconfig: stat"},
 	Says:  "it has no valid credentials",
 	Cause: "likely an expired or damaged client certificate; kubeadm deletes the bootstrap kubeconfig on purpose",
 }, {
