@@ -118,7 +118,7 @@ func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 }
 
 // onlyNeedsQuickCures reports whether swap or the credentials stop the kubelet, and nothing else is wrong.
-func (ch checker) onlyNeedsQuickCures() bool {
+func onlyNeedsQuickCures(ch checker) bool {
 	isOther := func(p problem.Problem) bool { return !isOneOf(p, finding.SwapOn, finding.CredentialUnusable) }
 	return ch.stops() && !slices.ContainsFunc(ch.harmfulProblems(), isOther)
 }
@@ -132,7 +132,7 @@ func (ch checker) onlyNeedsQuickCures() bool {
 // by starting the kubelet.
 func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) {
 	installed := x.node.installedScenario()
-	if installed == nil || (installed.Start.Error == "" && !newChecker(installed).onlyNeedsQuickCures()) {
+	if installed == nil || (installed.Start.Error == "" && !onlyNeedsQuickCures(newChecker(installed))) {
 		if x.node.lacksLiveEvidence() { // nothing shows that it is down
 			return nil, true
 		}
