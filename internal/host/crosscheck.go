@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -134,9 +133,15 @@ func (ch crossChecker) missingSetting() string {
 // hasRecordOfOtherLength reports whether the kubelet refuses the record of a user namespace that another idsPerPod would allow.
 func (ch crossChecker) hasRecordOfOtherLength(cfg config.Effective) bool {
 	expected, isFixed := cfg.IDsPerPod()
-	isOther := func(length uint32) bool { return length != node.DamagedRecord && int64(length) != expected }
-	lengths := slices.Collect(maps.Values(ch.snap.UserNamespaces.Lengths))
-	return !isFixed && cfg.GateOn(config.GateUserNamespaces) && slices.ContainsFunc(lengths, isOther)
+	if isFixed || !cfg.GateOn(config.GateUserNamespaces) {
+		return false
+	}
+	for _, length := range ch.snap.UserNamespaces.Lengths {
+		if length != node.DamagedRecord && int64(length) != expected {
+			return true
+		}
+	}
+	return false
 }
 
 // existsAfterCheckByTalos reports whether a state file exists although Talos has finished its check. Talos would have deleted a

@@ -11,7 +11,8 @@ type Credentials struct {
 	Faults map[CredentialFile]CredentialFault
 	// Expiry is when the client certificate expired, or zero.
 	Expiry time.Time
-	// OnlyStopsRotation is set if the client certificate is damaged, but only a kubelet that rotates it has to load it.
+	// OnlyStopsRotation is set if the client certificate is damaged, but the kubelet has other credentials. The damage then
+	// stops only a kubelet that rotates its certificate.
 	OnlyStopsRotation bool
 	// MissingKubeconfig is the path of the kubeconfig if the kubelet needs that file and it does not exist.
 	MissingKubeconfig string

@@ -6,7 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// UserNamespaces is what the kubelet has recorded about the IDs of pods with hostUsers: false.
+// UserNamespaces describes the user IDs of pods with hostUsers: false, and the range from which the kubelet takes them.
 type UserNamespaces struct {
 	// Lengths has the number of IDs of each pod, by UID. It is DamagedRecord if the pod's record is not valid.
 	Lengths map[string]uint32

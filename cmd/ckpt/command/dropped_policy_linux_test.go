@@ -144,7 +144,6 @@ func TestDroppedPolicyInACopyIsFixedThere(t *testing.T) {
 }
 
 func TestPolicyThatIsNotPutBack(t *testing.T) {
-	set := func(field, value string) nodeChange { return func(n *fakenode.Node) { n.Config[field] = value } }
 	launch := func(flags, dropIn string) nodeChange {
 		return func(n *fakenode.Node) { n.LaunchWithFlags(flags, dropIn) }
 	}
@@ -162,13 +161,13 @@ func TestPolicyThatIsNotPutBack(t *testing.T) {
 		changes []nodeChange
 		args    string
 	}{
-		"none in the file":          {[]nodeChange{set("cpuManagerPolicy", "none")}, ""},
+		"none in the file":          {[]nodeChange{withSetting("cpuManagerPolicy", "none")}, ""},
 		"none in a flag":            {[]nodeChange{dropCPUPolicy, launch("--cpu-manager-policy=none", "")}, ""},
 		"none in a drop-in":         {[]nodeChange{dropCPUPolicy, launch("", "cpuManagerPolicy: none")}, ""},
 		"a planned removal":         {nil, "--set cpuManagerPolicy=null"},
 		"--set confirms it":         {[]nodeChange{dropCPUPolicy}, "--set cpuManagerPolicy=none"},
 		"--config confirms it":      {[]nodeChange{dropCPUPolicy, dropMemoryPolicy}, "--config " + otherConfig},
-		"an unknown field":          {[]nodeChange{dropCPUPolicy, set("pinning", "static")}, ""},
+		"an unknown field":          {[]nodeChange{dropCPUPolicy, withSetting("pinning", "static")}, ""},
 		"a damaged file":            {[]nodeChange{dropCPUPolicy, damageMemoryFile}, ""},
 		"a file for less memory":    {[]nodeChange{dropCPUPolicy, func(n *fakenode.Node) { n.MemoryKiB[0] -= 4 }}, ""},
 		"damage behind a flag":      {[]nodeChange{dropCPUPolicy, damageMemoryFile, launch("--acme", "")}, ""},

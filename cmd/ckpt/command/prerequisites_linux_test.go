@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"errors"
+	"maps"
 	"math/big"
 	mathrand "math/rand/v2"
 	"os"
@@ -62,9 +63,7 @@ func newKeyPair(t *testing.T, expiry time.Time) (certificate, key string) {
 func joinCluster(n *fakenode.Node) {
 	others := n.Others
 	n.LaunchWithFlags("--kubeconfig=/"+ownKubeconfig+" "+bootstrapFlag, "")
-	for name, content := range others {
-		n.Others[name] = content
-	}
+	maps.Copy(n.Others, others)
 	certificate, key := newKeyPair(n.T, time.Now().Add(time.Hour))
 	n.Others[selfSignedCert], n.Others[selfSignedKey], n.Others[clientPair] = certificate, key, certificate+key
 	n.Others[ownKubeconfig] = "users:\n- user:\n    client-certificate: /" + clientPair + "\n    token: swordfish\n"
@@ -80,7 +79,7 @@ func joinedNode(t *testing.T, changes ...nodeChange) *fakenode.Node {
 }
 
 func withNodeFile(name, content string) nodeChange {
-	return func(n *fakenode.Node) { n.Others[name] = content }
+	return withFiles(map[string]string{name: content})
 }
 
 func withoutNodeFile(name string) nodeChange {
@@ -335,17 +334,17 @@ func TestPrerequisitesThatAreNotChecked(t *testing.T) {
 		return withNodeFile(kubeletUnit, "[Service]\nExecStart="+command+"\n")
 	}
 	rancherDefaults := func(program string) nodeChange {
-		return withNodeFile("var/lib/rancher/"+program+"/agent/etc/kubelet.conf.d/00-"+program+"-defaults.conf", plainConfig)
+		return withNodeFile("var/lib/rancher/"+program+"/agent/etc/kubelet.conf.d/00-"+program+"-defaults.conf", emptyConfig)
 	}
 	for title, changes := range map[string][]nodeChange{
 		"an sos report":   {withNodeFile("sos_commands/", "")},
 		"no unit":         {withoutNodeFile(kubeletUnit), withoutNodeFile(flagsOfKubeadm)},
 		"unknown flags":   {withUnitLine("EnvironmentFile=/etc/missing")},
-		"Talos when down": {withNodeFile("etc/os-release", "ID=talos\n"), withoutNodeFile(kubeletUnit), withNodeFile("etc/kubernetes/kubelet.yaml", plainConfig)},
+		"Talos when down": {withNodeFile("etc/os-release", "ID=talos\n"), withoutNodeFile(kubeletUnit), withNodeFile("etc/kubernetes/kubelet.yaml", emptyConfig)},
 		"k3s":             {startedBy("/usr/bin/k3s agent"), withNodeFile("usr/bin/k3s", "\x00v1.37.2+k3s1\x00"), rancherDefaults("k3s")},
 		"RKE2":            {startedBy("/usr/bin/rke2 agent"), withNodeFile("usr/bin/rke2", "\x00v1.37.2+rke2r1\x00"), rancherDefaults("rke2")},
 		"k0s": {startedBy("/usr/bin/k0s worker"), withNodeFile("usr/bin/k0s", "\x00v1.37.2+k0s.0\x00"),
-			withNodeFile("run/k0s/kubelet/config.yaml", plainConfig)},
+			withNodeFile("run/k0s/kubelet/config.yaml", emptyConfig)},
 	} {
 		t.Run(title, func(t *testing.T) {
 			root := withKubelet(t, faulty(changes...), false)
@@ -357,8 +356,6 @@ func TestPrerequisitesThatAreNotChecked(t *testing.T) {
 	}
 	saysNeither(t, "verify --root "+withKubelet(t, faulty(withNodeFile("etc/kubelet.d/90-site.conf", "a: b: c")), false))
 }
-
-const plainConfig = "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
 
 func TestCredentialsStayOnTheNode(t *testing.T) {
 	n := joinedNode(t, expireClient, withoutNodeFile(selfSignedCert), withIDRange(defaultIDs, defaultIDs))

@@ -50,7 +50,7 @@ func (r Request) refusalOf(p *Plan) Refusal {
 		return NotRefused
 	case r.Boot || !fix.Before.Main.AdvisesFix():
 		return OtherAdvice
-	case fix.RestartHarms() && fix.After.LacksPrerequisite(): // the advice begins with the cure, and --allow-loss would not help
+	case fix.RestartHarms() && fix.After.LacksPrerequisite(): // --allow-loss would not supply the prerequisite
 		return OtherAdvice
 	case fix.RestartHarms() || fix.StartEndangersPods():
 		return Loss
@@ -89,7 +89,7 @@ func (j *Job) passGate(steps Steps, phase Phase, interruptedRun *pending) (Steps
 	}
 	var err error
 	switch {
-	case stopsWorkingKubelet && p.after != nil && p.after.LacksPrerequisite(): // not even for an undo
+	case stopsWorkingKubelet && p.after != nil && p.after.LacksPrerequisite(): // the kubelet would not come back, even after an undo
 		err = p.noReturnError()
 	case p.Scope == LastFix: // an undo is meant to bring the fault back, so its files are never refused
 		if steps.Start && !isSafe {

@@ -117,7 +117,7 @@ var unchecked = []assess.Risk{{Kind: assess.MissingEvidence, Doubt: true, Text: 
 // Refused reports whether the files may not be written.
 func (p *Plan) Refused() bool { return p.Refusal != NotRefused }
 
-// startHarmsPods reports whether the kubelet harms pods when it starts with the planned files, even if it still lacks a prerequisite.
+// startHarmsPods reports whether the kubelet harms pods when it starts with the planned files. It assumes that all prerequisites are met.
 func (p *Plan) startHarmsPods() bool {
 	return p.after != nil && outlookOf(p.after.WithPrerequisitesMet()) == WillHarm
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// credentialCheck is for a kubelet that exits because of its kubeconfig, or of a certificate that it manages itself.
+// credentialCheck is for a kubelet that exits because its kubeconfig is missing, or because a certificate that it manages is unusable.
 type credentialCheck struct{ baseCheck }
 
 // The causes say which credential is unusable.
@@ -138,8 +138,8 @@ func forgetCredentialFaults(n *node.Snapshot, files ...node.CredentialFile) {
 	}
 }
 
-// withoutEarlyRestart returns the actions with a warning against the restart in kubeadm's guide, if further steps follow that guide.
-func withoutEarlyRestart(actions []Action) []Action {
+// withRestartWarning tells the operator to leave out the restart in kubeadm's guide, if further steps follow that guide.
+func withRestartWarning(actions []Action) []Action {
 	i := slices.IndexFunc(actions, func(a Action) bool { return a.guideRestartsKubelet })
 	isStep := func(a Action) bool { return !a.Instead && a.phase() != afterwards }
 	if i < 0 || !slices.ContainsFunc(actions[i+1:], isStep) {

@@ -24,10 +24,6 @@ func (ch checker) readsUserNamespaces() bool {
 	return ch.Node.Only == "" && (isAlwaysOn || (ch.knowsSettings() && ch.settings().GateOn(gate)))
 }
 
-func (ch checker) knowsSettings() bool {
-	return ch.Node.FilesOnlyGap() == nil && !ch.settings().Unreadable
-}
-
 // knowsIDsPerPod reports whether the settings are known, and the kubelet accepts their idsPerPod.
 func (ch checker) knowsIDsPerPod() bool {
 	return ch.knowsSettings() && !slices.ContainsFunc(ch.startProblems(), func(p problem.Problem) bool { return p.Field == config.IDsPerPodField })
@@ -40,13 +36,14 @@ func (ch userNamespaceCheck) find() (found []problem.Problem) {
 		return nil
 	}
 	expected, _ := ch.settings().IDsPerPod()
+	knowsExpected := ch.knowsIDsPerPod()
 	var damaged, wrong []startup.Holder
 	var lengths []string
 	for uid, length := range sorted.All(n.UserNamespaces.Lengths) {
 		switch {
 		case length == node.DamagedRecord:
 			damaged = append(damaged, startup.Holder{Pod: uid})
-		case int64(length) != expected && ch.knowsIDsPerPod():
+		case int64(length) != expected && knowsExpected:
 			wrong = append(wrong, startup.Holder{Pod: uid})
 			lengths = addOnce(lengths, fmt.Sprint(length))
 		}

@@ -44,6 +44,10 @@ func newChecker(s *Scenario) checker {
 	return checker{Scenario: s, edit: editor{s}, command: commands{s}, evict: evictor{s}}
 }
 
+func (ch checker) knowsSettings() bool {
+	return ch.Node.FilesOnlyGap() == nil && !ch.settings().Unreadable
+}
+
 // A checkRow says which problems belong to a check: those with one of the findings and, if there are causes, with one
 // of those. A check that only warns needs neither.
 type checkRow struct {

@@ -7,9 +7,8 @@ func (r *Result) LacksPrerequisite() bool {
 	return slices.ContainsFunc(r.Main.found, isUnmetPrerequisite)
 }
 
-// WithPrerequisitesMet returns the result that the node has without the faults of [Result.LacksPrerequisite], or r itself if it has
-// none. Such a fault does not protect any pod, because an operator ends it in a moment, and systemd then starts the kubelet.
-// So ckpt fix judges all risks by this result.
+// WithPrerequisitesMet returns the result for the same node with all prerequisites met. ckpt fix judges risks by this result.
+// A missing prerequisite does not protect pods for long: once the operator supplies it, systemd starts the kubelet.
 func (r *Result) WithPrerequisitesMet() *Result {
 	if !r.LacksPrerequisite() {
 		return r

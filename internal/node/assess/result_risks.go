@@ -31,7 +31,8 @@ const (
 )
 
 // Risks returns what running pods may lose if the kubelet of r starts, the worst risk first. There are none if the kubelet
-// fails to start, because it then leaves the pods alone. A failure for lack of a prerequisite does not count.
+// fails to start, because it then leaves the pods alone. A kubelet that only lacks a prerequisite is judged as if
+// it started; see [Result.WithPrerequisitesMet].
 func (r *Result) Risks() (all []Risk) {
 	r = r.WithPrerequisitesMet()
 	ch := r.mainChecker()

@@ -330,7 +330,8 @@ func (t *trial) wordHiddenStop(d Problem, stopsNow bool) Problem {
 		d = withoutWording
 	case stopsNow && isAboutSameCPUs: // after an edit, the kubelet objects to the same CPUs in other words
 		d = withoutWording
-	case d.File == "" && !isUnmetPrerequisite(d.Problem): // it is not in a state file, so the plan's own edits of the configuration may have caused it
+	case d.File == "" && !isUnmetPrerequisite(d.Problem):
+		// It is not in a state file, so the plan's own edits of the configuration may have caused it. A prerequisite keeps its wording.
 		d = withoutWording
 	case !stopsNow: // the first line says that the kubelet starts, so the headline becomes only a cause
 		d = Problem{Problem: d.Problem, cause: d.headline}

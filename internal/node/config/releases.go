@@ -17,7 +17,7 @@ var usesIDsPerPod = kubelet.Span{From: "1.35"}
 var hasIDRange = kubelet.Span{From: "1.30"}
 
 // avoidsLastID are the releases that keep the ID 2³² - 1 out of that range, because the kernel cannot map it.
-// firstPatchesToAvoidLastID has the patch from which the older of those releases do so.
+// The releases in firstPatchesToAvoidLastID do so only from the listed patch.
 var (
 	avoidsLastID              = kubelet.Span{From: "1.35"}
 	firstPatchesToAvoidLastID = []string{"1.35.11", "1.36.7", "1.37.3"}

@@ -29,7 +29,7 @@ type IDRange struct{ First, Count int64 }
 // End returns the first ID after the range.
 func (r IDRange) End() int64 { return r.First + r.Count }
 
-// Contains reports whether the range has an ID.
+// Contains reports whether id is in the range.
 func (r IDRange) Contains(id int64) bool { return r.First <= id && id < r.End() }
 
 // IDRules are what a kubelet demands of its range of user IDs. They follow MakeUserNsManager in pkg/kubelet/userns.
