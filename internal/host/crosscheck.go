@@ -213,6 +213,7 @@ func (ch crossChecker) checkMovedDir() {
 	guaranteedPods := ch.snap.Running.Pods // the pods of the other QoS classes are in Running.Shared
 	switch {
 	case ch.hasDirOfRunningPod(ch.snap.Dir): // nothing has moved
+	case ch.cannotSeePodDirs():
 	case ch.hasDirOfRunningPod(node.StateDir):
 		ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Config, Next: "set --root-dir back to " + node.StateDir,
 			Err: fmt.Errorf("--root-dir is %s, but the directories of the running pods are in %s", ch.snap.Dir, node.StateDir)})
@@ -251,6 +252,16 @@ func (ch crossChecker) checkPresumedDir() {
 func (ch crossChecker) hasDirOfRunningPod(rootDir string) bool {
 	for _, pod := range ch.snap.Running.AllPods() {
 		if ch.files.isDir(path.Join(rootDir, "pods", pod.UID)) {
+			return true
+		}
+	}
+	return false
+}
+
+// cannotSeePodDirs reports whether ckpt lacks the permission to look up the directories of running pods, as it does without root.
+func (ch crossChecker) cannotSeePodDirs() bool {
+	for _, pod := range ch.snap.Running.AllPods() {
+		if _, err := ch.files.stat(path.Join(ch.snap.Dir, "pods", pod.UID)); input.ReasonOf(err) == input.Permission {
 			return true
 		}
 	}

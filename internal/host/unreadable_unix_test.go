@@ -59,6 +59,20 @@ func TestUnreadableNodeFolderIsNamed(t *testing.T) {
 	}
 }
 
+// Without root, ckpt cannot look into the directory of pods. That is no sign of another --root-dir.
+func TestUnreadablePodsAreNotStray(t *testing.T) {
+	root := plant(t, withPod(map[string]string{"proc/self/cgroup": ""}))
+	dropRoot(t)
+	pods := filepath.Join(root, node.StateDir, "pods")
+	if err := os.Chmod(pods, 0); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.Chmod(pods, 0o755) })
+	if n := snapshotAt(t, root); !n.Running.HasRunningPods() || n.StrayPods {
+		t.Errorf("the running pods are %+v, and StrayPods is %v; want a pod that is not stray", n.Running, n.StrayPods)
+	}
+}
+
 // dropRoot makes the process an ordinary user who owns the test's temporary directories,
 // until the test ends. Root could read any file.
 func dropRoot(t *testing.T) {
