@@ -81,7 +81,11 @@ func (r *reader) readOverriddenSource() *config.Source {
 	if !r.opts.isConfigOverridden() {
 		return nil
 	}
-	opts := r.opts
+	return r.readOwnSource(r.opts)
+}
+
+// readOwnSource returns the node's own configuration, whatever opts gives in its place. It returns nil if a part of it is unknown.
+func (r *reader) readOwnSource(opts Options) *config.Source {
 	opts.Config, opts.ConfigDir, opts.NoConfig, opts.Flags = "", "", false, nil
 	own := reader{snap: new(node.Snapshot), opts: opts, files: r.files}
 	own.snap.Layout, own.snap.Kubelet = r.facts.Launch.Layout, r.snap.Kubelet

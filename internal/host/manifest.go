@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kubeckpt/ckpt/internal/host/manifest"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
@@ -48,6 +49,11 @@ func (r *reader) readManifest() error {
 	m.Facts.Launch = r.maskLaunch(m.Facts.Launch) // an older ckpt masked less
 	m.Facts.Credentials.Dir = secret.Path(m.Facts.Credentials.Dir)
 	m.Facts.Credentials.MissingKubeconfig = secret.Path(m.Facts.Credentials.MissingKubeconfig)
+	for _, files := range [][]node.BadFile{m.Facts.Credentials.BadFiles, m.Facts.UserNamespaces.BadFiles} {
+		for i := range files {
+			files[i].Path = secret.Path(files[i].Path)
+		}
+	}
 	for file, checkpoint := range m.Facts.Drivers {
 		m.Facts.Drivers[file] = r.opts.maskDriver(checkpoint, checkpoint.Driver)
 	}

@@ -2,17 +2,11 @@ package host
 
 import (
 	"bytes"
-	"cmp"
-	"crypto/tls"
-	"path"
 	"slices"
-	"time"
 
-	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
-	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
 // readPrerequisites finds out whether swap or the kubelet's own credentials can keep the kubelet from starting. It leaves the
@@ -24,7 +18,7 @@ func (r *reader) readPrerequisites() {
 	}
 	swapIsOn := recordOrReplay(r, &r.facts.SwapIsOn, func() bool { return hasSwap(r.files) && !r.unmaskedLaunch.RunsSwapoff })
 	credentials := recordOrReplay(r, &r.facts.Credentials, func() node.Credentials {
-		return readCredentials(r.files, r.unmaskedLaunch.Args.Strings())
+		return readCredentials(r.files, r.unmaskedLaunch.Layout, r.ownClientCAFile())
 	})
 	// The caller's flags may be only some of the kubelet's. An archive has the facts all the same, for later questions.
 	if r.opts.Flags == nil && r.opts.Only == "" {
@@ -45,72 +39,17 @@ func hasSwap(files nodeFiles) bool {
 	return bytes.Contains(bytes.TrimSpace(swaps), []byte("\n"))
 }
 
-// defaultCertDir does not move with --root-dir.
-const defaultCertDir = node.StateDir + "/pki"
-
-// readCredentials checks the kubeconfig and the certificates of a kubelet with these arguments. It reports nothing about a file that
-// it may not read.
-func readCredentials(files nodeFiles, args []string) (found node.Credentials) {
-	dir, _ := config.LastValue(args, "cert-dir")
-	dir = cmp.Or(dir, defaultCertDir)
-	kubeconfig, _ := config.LastValue(args, "kubeconfig")
-	bootstrap, _ := config.LastValue(args, "bootstrap-kubeconfig")
-	isRelative := func(file string) bool { return file != "" && !path.IsAbs(file) }
-	if slices.ContainsFunc([]string{dir, kubeconfig, bootstrap}, isRelative) { // such a path depends on the working directory
-		return found
+// ownClientCAFile returns the path of the client CA file in the node's own settings, or "". It reads the configuration again without
+// masks, because a masked path would look like a missing file.
+func (r *reader) ownClientCAFile() string {
+	if file, isGiven := config.LastValue(r.unmaskedLaunch.Args.Strings(), "client-ca-file"); isGiven {
+		return file
 	}
-	read := func(file node.CredentialFile) ([]byte, error) { return files.readFile(path.Join(dir, string(file))) }
-	faults := map[node.CredentialFile]node.CredentialFault{}
-
-	if kubeconfig != "" { // a standalone kubelet has no client
-		_, err := files.stat(bootstrap)
-		canBootstrap := bootstrap != "" && !input.IsAbsent(err)
-		content, err := files.readFile(kubeconfig)
-		hasJoined := files.isDir(path.Dir(kubeconfig)) && files.isDir(dir)
-		if input.IsAbsent(err) && hasJoined && !canBootstrap {
-			found.MissingKubeconfig = secret.Path(kubeconfig)
-		}
-		isInKubeconfig := bytes.Contains(content, []byte(path.Join(dir, string(node.ClientCertificate))))
-		isNeeded := isInKubeconfig && !canBootstrap
-		pair, err := read(node.ClientCertificate) // only once, because a rotation may replace the file
-		switch expiry, loads := loadPair(pair, pair); {
-		case input.IsAbsent(err) && isNeeded:
-			faults[node.ClientCertificate] = node.CredentialMissing
-		case err != nil:
-		case !loads:
-			faults[node.ClientCertificate], found.OnlyStopsRotation = node.CredentialDamaged, !isNeeded
-		case time.Now().After(expiry) && isNeeded && bootstrap != "": // without the flag, the kubelet does not check the date
-			faults[node.ClientCertificate], found.Expiry = node.CredentialExpired, expiry
-		}
+	opts := r.opts
+	opts.ShowSecrets = true
+	own := r.readOwnSource(opts)
+	if own == nil {
+		return ""
 	}
-
-	certificate, certificateErr := read(node.SelfSignedCertificate)
-	key, keyErr := read(node.SelfSignedKey)
-	switch _, loads := loadPair(certificate, key); {
-	case certificateErr == nil && keyErr == nil && !loads:
-		faults[node.SelfSignedCertificate] = node.CredentialDamaged
-	case certificateErr == nil && input.IsAbsent(keyErr):
-		faults[node.SelfSignedKey] = node.CredentialMissing
-	case keyErr == nil && input.IsAbsent(certificateErr):
-		faults[node.SelfSignedCertificate] = node.CredentialMissing
-	}
-
-	pair, err := read(node.ServerCertificate)
-	if _, loads := loadPair(pair, pair); err == nil && !loads {
-		faults[node.ServerCertificate] = node.CredentialDamaged
-	}
-
-	if len(faults) > 0 {
-		found.Dir, found.Faults = secret.Path(dir), faults
-	}
-	return found
-}
-
-// loadPair reports whether a certificate and its key load, and when the certificate expires.
-func loadPair(certificate, key []byte) (expiry time.Time, loads bool) {
-	pair, err := tls.X509KeyPair(certificate, key)
-	if err != nil {
-		return time.Time{}, false
-	}
-	return pair.Leaf.NotAfter, true
+	return r.snap.AsInstalled(own.Config()).ClientCAFile()
 }

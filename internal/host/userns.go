@@ -4,13 +4,9 @@ import (
 	"encoding/json"
 	"path"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
-	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
@@ -36,11 +32,7 @@ func (r *reader) readUserNamespaces() (found node.UserNamespaces) {
 	if len(found.Lengths) == 0 {
 		found.Lengths, found.FirstIDs = nil, nil // so that ckpt collect omits the fact
 	}
-	if launch.IsInstalled(launchHost{files: r.files}, "getsubids") {
-		passwd, _ := r.files.readFile("/etc/passwd")
-		subuid, _ := r.files.readFile("/etc/subuid")
-		found.Range = rangeOfKubelet(string(passwd), string(subuid))
-	}
+	found.Range, found.BadFiles = readIDRange(r.files)
 	return found
 }
 
@@ -54,27 +46,4 @@ func parseUserNamespace(record []byte) (first, length uint32) {
 		return 0, node.DamagedRecord
 	}
 	return ids.UIDMappings[0].HostID, ids.UIDMappings[0].Length
-}
-
-// rangeOfKubelet returns the range that /etc/subuid gives the user kubelet. It returns nil unless /etc/passwd has that user, and
-// /etc/subuid has exactly one valid line for it.
-func rangeOfKubelet(passwd, subuid string) *config.IDRange {
-	if !strings.Contains("\n"+passwd, "\nkubelet:") {
-		return nil
-	}
-	var ranges []config.IDRange
-	for line := range strings.SplitSeq(subuid, "\n") {
-		numbers, isForKubelet := strings.CutPrefix(line, "kubelet:")
-		firstText, countText, _ := strings.Cut(numbers, ":")
-		const bits = 62 // so that the sum cannot overflow
-		first, firstErr := strconv.ParseUint(firstText, 0, bits)
-		count, countErr := strconv.ParseUint(countText, 0, bits)
-		if isForKubelet && firstErr == nil && countErr == nil {
-			ranges = append(ranges, config.IDRange{First: int64(first), Count: int64(count)})
-		}
-	}
-	if len(ranges) != 1 {
-		return nil
-	}
-	return &ranges[0]
 }

@@ -1,11 +1,9 @@
 package host
 
 import (
-	"reflect"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
 // The expected results follow parseUserNsFileAndRecord in the kubelet's pkg/kubelet/userns.
@@ -29,29 +27,4 @@ func TestParseUserNamespace(t *testing.T) {
 			t.Errorf("a record with %s has the length %d, want it to be damaged", title, got)
 		}
 	}
-}
-
-const passwdWithKubelet = "kubelet:x:990:990::/:/bin/false\n"
-
-func TestRangeOfKubelet(t *testing.T) {
-	for subuid, want := range map[string]*config.IDRange{
-		"kubelet:65536:131072": {First: 65536, Count: 131072},
-		"# kubelet:1:1\nkubelet2:2:2\nkubelet:3\nkubelet:65536:4294967296\n": {First: 65536, Count: 1 << 32},
-		"ubuntu:100000:65536\n":                       nil,
-		"kubelet:65536:65536\nkubelet:131072:65536\n": nil,
-	} {
-		if got := rangeOfKubelet(passwdWithKubelet, subuid); !reflect.DeepEqual(got, want) {
-			t.Errorf("%q gives the range %v, want %v", subuid, got, want)
-		}
-	}
-}
-
-func FuzzRangeOfKubelet(f *testing.F) {
-	f.Add("ubuntu:100000:65536\nkubelet:65536:7208960\n")
-	f.Add("kubelet:9223372036854775807:1")
-	f.Fuzz(func(t *testing.T, subuid string) {
-		if r := rangeOfKubelet(passwdWithKubelet, subuid); r != nil && (r.First < 0 || r.End() < r.First) {
-			t.Errorf("the range %v is negative or overflows", r)
-		}
-	})
 }

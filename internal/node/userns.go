@@ -14,6 +14,8 @@ type UserNamespaces struct {
 	FirstIDs map[string]uint32
 	// Range is the range that /etc/subuid gives the kubelet, or nil if the kubelet uses its default range.
 	Range *config.IDRange
+	// BadFiles has /etc/subuid and /etc/subgid if they do not give the user kubelet one range. Range is then nil.
+	BadFiles []BadFile
 	// Unread is the path of a record or directory that ckpt could not read, or "".
 	Unread string
 }

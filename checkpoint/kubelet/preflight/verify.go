@@ -3,8 +3,8 @@
 // its result lacks the command's notes.
 //
 // Verify changes nothing on the node. It checks the kubelet's state files and what they depend on. On most live nodes, it also
-// checks swap and the certificates that the kubelet manages. It does not check the network, other certificates, or whether the
-// container runtime works.
+// checks swap, the kubeconfig, the client CA file and the certificates that the kubelet manages. It does not check the network, other
+// certificates, or whether the container runtime works.
 //
 // If information that the answer depends on is missing, the outcome is unknown; see [Result.Gaps]. A problem that is certain without
 // that information is still reported. As an exception, a copy of a node that has no information about containers is judged by its

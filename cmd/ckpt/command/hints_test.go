@@ -197,7 +197,7 @@ func TestNextOfAnOlderRelease(t *testing.T) {
 
 func TestUnsimulatedSettingHasANextStep(t *testing.T) {
 	madeHere(t).Write("node")
-	says(t, "verify --root node --set failSwapOn=false", exitUndecided, "ckpt does not simulate failSwapOn", "try the change on a test node first")
+	says(t, "verify --root node --set failSwapOn=true", exitUndecided, "ckpt does not simulate failSwapOn", "try the change on a test node first")
 }
 
 func TestRootWithoutAKubelet(t *testing.T) {

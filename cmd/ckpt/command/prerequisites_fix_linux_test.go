@@ -2,6 +2,7 @@ package command
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -14,7 +15,11 @@ import (
 var unmetPrerequisites = map[string][]nodeChange{
 	"swap is on":                    {turnSwapOn},
 	"expired":                       {expireClient},
-	"maxPods is 110":                {withIDRange(defaultIDs, defaultIDs)},
+	"expired on":                    {embedExpired},
+	"current-context":               {emptyKubeconfig},
+	"ca.crt is damaged":             {trustClientCA, emptyClientCA},
+	"has no line":                   {withIDRange(defaultIDs, 110*defaultIDs), withoutNodeFile("etc/subuid")},
+	"enough for 1 pod":              {withIDRange(defaultIDs, defaultIDs)},
 	"outside":                       {withIDRange(defaultIDs, 110*defaultIDs), withRecordAt(lastBlock)},
 	"131072 user IDs":               {func(n *fakenode.Node) { n.RecordUserNamespace(fakenode.CachePod, wideIDs) }},
 	"damaged user namespace record": {func(n *fakenode.Node) { n.Files[recordOfCache] = []byte("{") }},
@@ -45,9 +50,51 @@ func TestFixKeepsAKubeletThatLacksAPrerequisite(t *testing.T) {
 		t.Run(fault, func(t *testing.T) {
 			joinedServiceNode(t, "active running", changes...)
 			for _, args := range append(scopesOfFix, "--allow-loss", ownFlags, otherFlags) {
-				says(t, "fix --yes --root host "+args, exitBad, "would not come back")
-				wantVerbs(t, "")
+				wantRefusalFor(t, fault, args)
 			}
+		})
+	}
+}
+
+var verifyInRefusal = regexp.MustCompile(`(?s)would not come back.*run (?:sudo )?ckpt (verify.*), and follow its advice`)
+
+// wantRefusalFor checks that ckpt fix leaves the kubelet running, and names a ckpt verify that shows the fault.
+func wantRefusalFor(t *testing.T, fault, args string) {
+	t.Helper()
+	code, said := runWithInput("", strings.Fields("fix --yes --root host "+args)...)
+	wantVerbs(t, "")
+	advice := verifyInRefusal.FindStringSubmatch(said)
+	if code != exitBad || advice == nil {
+		t.Fatalf("fix %s: exit code %d, want 1 and a refusal:\n%s", args, code, said)
+	}
+	says(t, advice[1], exitBad, fault)
+}
+
+// The user's flags may be only some of the kubelet's.
+func TestFixWithSomeFlagsBesideAPrerequisite(t *testing.T) {
+	const someFlags = "--allow-loss --kubelet-flags=--max-pods=90"
+	allowSwap := withKubeletFlag("--fail-swap-on=false")
+	for title, c := range map[string]struct {
+		changes     []nodeChange
+		args, fault string
+	}{
+		"a flag allows swap":            {[]nodeChange{turnSwapOn, allowSwap}, someFlags, ""},
+		"that flag overrides the file":  {[]nodeChange{turnSwapOn, allowSwap, withSetting("failSwapOn", true)}, someFlags, ""},
+		"a given flag refuses swap":     {[]nodeChange{turnSwapOn, allowSwap}, "--allow-loss --kubelet-flags=--fail-swap-on=true", "swap is on"},
+		"a given flag allows swap":      {[]nodeChange{turnSwapOn}, "--allow-loss --kubelet-flags=--fail-swap-on=false", ""},
+		"a flag replaces a bad pair":    {[]nodeChange{withNodeFile(selfSignedCert, ""), withKubeletFlag("--rotate-server-certificates")}, someFlags, ""},
+		"a flag names a bad client CA":  {[]nodeChange{withKubeletFlag(clientCAFlag), emptyClientCA}, someFlags, "ca.crt is damaged"},
+		"a given flag replaces that CA": {[]nodeChange{trustClientCA, emptyClientCA}, "--allow-loss --kubelet-flags=--client-ca-file=/etc/new.crt", ""},
+	} {
+		t.Run(title, func(t *testing.T) {
+			// The given flags then lack a setting that ckpt simulates, so they describe a change.
+			joinedServiceNode(t, "active running", append(c.changes, withKubeletFlag("--max-pods=100"))...)
+			if c.fault != "" {
+				wantRefusalFor(t, c.fault, c.args)
+				return
+			}
+			says(t, "fix --yes --root host "+c.args, exitGood)
+			wantVerbs(t, "stop")
 		})
 	}
 }

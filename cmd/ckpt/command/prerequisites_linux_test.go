@@ -36,7 +36,6 @@ const (
 
 	bootstrapFlag = "--bootstrap-kubeconfig=/" + bootstrapFile
 	kubeadmsGuide = `"Kubelet client certificate rotation fails"`
-	noRestart     = "Leave out that section's restart of the kubelet"
 )
 
 // signedBy returns a certificate and its key as PEM.
@@ -66,7 +65,7 @@ func joinCluster(n *fakenode.Node) {
 	maps.Copy(n.Others, others)
 	certificate, key := newKeyPair(n.T, time.Now().Add(time.Hour))
 	n.Others[selfSignedCert], n.Others[selfSignedKey], n.Others[clientPair] = certificate, key, certificate+key
-	n.Others[ownKubeconfig] = "users:\n- user:\n    client-certificate: /" + clientPair + "\n    token: swordfish\n"
+	n.Others[ownKubeconfig] = kubeconfigWith("client-certificate: /" + clientPair + ", token: swordfish")
 	n.Others["etc/kubernetes/pki/"], n.Others["proc/swaps"] = "", noSwap
 	n.Config["rotateCertificates"] = true
 }
@@ -149,7 +148,7 @@ func TestSwap(t *testing.T) {
 	}
 	checkPrerequisites(t, map[string]prerequisiteCase{
 		"no swap":          good(),
-		"the default":      good(turnSwapOn).butSays("swap is on", "swapoff -a", "config.yaml set failSwapOn: false"),
+		"the default":      good(turnSwapOn).butSays("swap is on", "swapoff -a", "/etc/fstab", "mask", "zram", "config.yaml set failSwapOn: false"),
 		"a field":          good(turnSwapOn, withSetting("failSwapOn", false)),
 		"a flag":           good(turnSwapOn, withKubeletFlag("--fail-swap-on=false")),
 		"a flag that wins": good(turnSwapOn, withSetting("failSwapOn", false), withKubeletFlag("--fail-swap-on")).butSays("set --fail-swap-on=false"),
@@ -171,6 +170,12 @@ func TestSwapStep(t *testing.T) {
 	allowed := "verify --set failSwapOn=true --root " + withKubelet(t, joinedNode(t, turnSwapOn, withSetting("failSwapOn", false)), true)
 	saysInOrder(t, allowed, "swapoff", "apply your change")
 	saysNot(t, allowed, "failSwapOn: false")
+
+	for _, setting := range []string{"failSwapOn", "fail-swap-on"} {
+		says(t, "verify --set "+setting+"=false --root "+root, exitGood)
+	}
+	noSwap := withKubelet(t, joinedNode(t, withSetting("failSwapOn", false)), true)
+	says(t, "verify --set failSwapOn=true --root "+noSwap, exitUndecided, "does not simulate")
 }
 
 // systemd starts a failing kubelet as soon as the fault is cured, and a drain needs a kubelet that works.
@@ -194,17 +199,18 @@ func TestPlannedChangeBesideAnUnmetPrerequisite(t *testing.T) {
 	expired := verify(policyOff, true, expireClient)
 	saysInOrder(t, expired, "expired on", askAgain, "kubectl drain")
 	saysNot(t, expired, kubeadmsGuide)
+	saysInOrder(t, verify(policyOff, true, embedExpired), "expired on", askAgain, "kubectl drain")
 	saysNot(t, verify("", true, expireClient, withIDRange(defaultIDs, 110*defaultIDs), withRecordAt(lastBlock)), "kubectl drain")
 }
 
 func TestClientCredentials(t *testing.T) {
 	damage, canBootstrap, noRotation := withNodeFile(clientPair, ""), withNodeFile(bootstrapFile, "{}"), withSetting("rotateCertificates", false)
 	noBootstrapFlag := withKubeletFlag("--bootstrap-kubeconfig=")
-	otherCertificate := withNodeFile(ownKubeconfig, "client-certificate-data: LS0t")
+	otherCertificate := withNodeFile(ownKubeconfig, kubeconfigWith("client-certificate-data: LS0t"))
 	isDamaged := "/" + clientPair + " is damaged"
 	moveDirectory := func(n *fakenode.Node) {
 		withKubeletFlag("--cert-dir=/data/certs/")(n)
-		n.Others[ownKubeconfig] = "client-certificate: /data/certs/kubelet-client-current.pem"
+		n.Others[ownKubeconfig] = kubeconfigWith("client-certificate: /data/certs/kubelet-client-current.pem")
 		n.Others["data/certs/kubelet-client-current.pem"] = ""
 	}
 	useMLDSA := func(n *fakenode.Node) {
@@ -279,18 +285,6 @@ func TestServingCertificates(t *testing.T) {
 	})
 }
 
-func TestRestartInKubeadmsGuide(t *testing.T) {
-	verify := func(changes ...nodeChange) string {
-		return "verify --root " + withKubelet(t, joinedNode(t, changes...), true)
-	}
-	emptyCPUFile := func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = nil }
-	saysInOrder(t, verify(expireClient, emptyCPUFile), "its state files and its credentials", kubeadmsGuide, noRestart, "ckpt fix")
-
-	guideIsLast := verify(expireClient, turnSwapOn, withNodeFile(serverPair, ""), withSetting("serverTLSBootstrap", true))
-	saysInOrder(t, guideIsLast, "swap and its credentials", serverPair+" is damaged", clientPair+" expired", "swapoff", "sudo rm", kubeadmsGuide, "approve")
-	saysNot(t, guideIsLast, noRestart)
-}
-
 func TestEachBadCredentialHasItsOwnAdvice(t *testing.T) {
 	root := withKubelet(t, joinedNode(t, expireClient, withNodeFile(selfSignedCert, "")), true)
 	_, out, _ := runCkpt("verify", "--root", root, "-o", "json")
@@ -309,9 +303,10 @@ func TestPrerequisitesThatAreNotChecked(t *testing.T) {
 		t.Helper()
 		saysNot(t, line, "swap")
 		saysNot(t, line, "certificate")
+		saysNot(t, line, "is damaged")
 	}
 	faulty := func(changes ...nodeChange) *fakenode.Node {
-		return changedNode(joinedNode(t, turnSwapOn, withNodeFile(selfSignedCert, "")), changes...)
+		return changedNode(joinedNode(t, turnSwapOn, withNodeFile(selfSignedCert, ""), emptyKubeconfig, trustClientCA, emptyClientCA), changes...)
 	}
 	root := withKubelet(t, faulty(), true)
 	for _, input := range []string{"--root " + root, collected(t, root)} {
@@ -320,6 +315,7 @@ func TestPrerequisitesThatAreNotChecked(t *testing.T) {
 		says(t, "verify "+ownFlags+" "+input, exitGood)
 	}
 	saysNot(t, "verify --set cert-dir=/new --root "+root, "kubelet.crt")
+	saysNot(t, "verify --set kubeconfig=/new --root "+root, "current-context")
 
 	copied := withKubelet(t, faulty(), false)
 	archive := t.TempDir() + "/node.tar"
@@ -373,53 +369,10 @@ func TestCredentialsStayOnTheNode(t *testing.T) {
 
 // An older ckpt refuses an archive with an unknown fact.
 func TestArchiveOfAHealthyNodeHasNoNewFacts(t *testing.T) {
-	archive := unzipped(t, collected(t, withKubelet(t, joinedNode(t), true)))
+	archive := unzipped(t, collected(t, withKubelet(t, joinedNode(t, trustClientCA), true)))
 	for _, fact := range []string{`"swapIsOn"`, `"credentials"`, `"userNamespaces"`} {
 		if strings.Contains(archive, fact) {
 			t.Errorf("the archive has the fact %s", fact)
 		}
-	}
-}
-
-// Kubelets 1.30.3, 1.34.3 and 1.38.0 have printed these errors.
-func TestExplainPrerequisiteErrors(t *testing.T) {
-	const (
-		failed   = `"command failed" err="failed to `
-		running  = failed + "run Kubelet: "
-		creating = running + "failed to create kubelet: "
-		userns   = creating + "create user namespace manager: "
-		noPEM    = `\" into cert/key pair: tls: failed to find any PEM data in certificate input"`
-		noFile   = ": no such file or directory"
-	)
-	explain := func(text string) (int, string) {
-		return runWithInput("E0109 19:04:00.650494     916 run.go:72] "+text+"\n", "explain", "-", "--root", t.TempDir())
-	}
-	for text, want := range map[string]string{
-		running + `running with swap on is not supported, please disable swap or set --fail-swap-on flag to false"`: "swap is on",
-		running + "unable to load bootstrap kubeconfig: stat /" + bootstrapFile + noFile + `"`:                      "likely an expired",
-		running + "unable to load kubeconfig: stat /" + ownKubeconfig + noFile + `"`:                                ownKubeconfig + " is missing",
-		running + "invalid kubeconfig: invalid configuration: [unable to read client-cert /" + clientPair + " for u due to open /" + clientPair + noFile +
-			`, unable to read client-key]"`: clientPair + " is missing",
-		running + `failed to initialize client certificate manager: could not convert data from \"/` + clientPair + noPEM: clientPair + " is damaged",
-		creating + `failed to initialize certificate manager: failed to initialize server certificate manager: could not convert data from \"/` +
-			serverPair + noPEM: serverPair + " is damaged",
-		creating + "failed to initialize file based certificate manager: unable to set up dynamic certificate manager for kubelet server cert files: " +
-			`tls: private key does not match public key"`: "delete kubelet.crt",
-		`"Failed to listen and serve" err="tls: failed to find any PEM data in certificate input"`:                                       "delete kubelet.crt",
-		failed + "construct kubelet dependencies: error reading /" + selfSignedKey + `, certificate and key must be supplied as a pair"`: "delete kubelet.crt",
-		userns + `kubelet user assigned IDs are not enough to support 110 pods"`:                                                         "/etc/subuid",
-		userns + `kubelet user assigned ID 65536 with assigned IDs length 4294901760 ends past the last mappable ID 4294967294"`:         "/etc/subuid",
-		userns + `record pod mappings: id 1357774848 is out of range"`:                                                                   "outside the kubelet's range",
-	} {
-		if code, said := explain(text); code != exitBad || !strings.Contains(said, want) || strings.Count(said, "did not start") != 1 {
-			t.Errorf("%s: exit code %d, want 1, one failure and %q:\n%s", text, code, want, said)
-		}
-	}
-	if _, said := explain(running + `unable to load bootstrap kubeconfig: invalid configuration: no server found"`); strings.Contains(said, "expired") {
-		t.Errorf("a faulty bootstrap kubeconfig is blamed on the client certificate:\n%s", said)
-	}
-	// A running kubelet logs this error, by its source.
-	if _, said := explain(`"Unable to store the new cert/key pair" err="could not convert data from \"/` + clientPair + noPEM); strings.Contains(said, "did not start") {
-		t.Errorf("a failed rotation is taken for a failed start:\n%s", said)
 	}
 }

@@ -15,6 +15,7 @@ func withIDRange(first, count int64) nodeChange {
 	return func(n *fakenode.Node) {
 		n.Others["etc/passwd"] = "root:x:0:0::/root:/bin/sh\nkubelet:x:990:990::/:/bin/false\n"
 		n.Others["etc/subuid"] = fmt.Sprintf("ubuntu:100000:65536\nkubelet:%d:%d\n", first, count)
+		n.Others["etc/subgid"] = n.Others["etc/subuid"]
 		n.Others["usr/bin/getsubids"] = ""
 	}
 }
@@ -90,6 +91,41 @@ func TestRangeOfUserIDs(t *testing.T) {
 	saysInOrder(t, verify(true, tooSmall, withIDsPerPod(3*defaultIDs)), correct)
 	// Taking back the setting cures the range too.
 	saysNot(t, verify(true, fits, withRecordAt(defaultIDs), withIDsPerPod(wideIDs)), correct)
+}
+
+// The expected results follow getKubeletMappings in the kubelet's pkg/kubelet, and list_owner_ranges in shadow's lib/subordinateio.c.
+func TestLinesOfTheUserKubelet(t *testing.T) {
+	const line, keepOne = "kubelet:65536:7208960\n", "keep exactly one line kubelet:FIRST:COUNT"
+	subuid := func(content string) nodeChange { return withNodeFile("etc/subuid", content) }
+	subgid := func(content string) nodeChange { return withNodeFile("etc/subgid", content) }
+	nsswitch := func(content string) nodeChange {
+		return withNodeFile("etc/nsswitch.conf", "passwd: files sss\n"+content)
+	}
+	unreadable := func(file string) nodeChange {
+		return func(n *fakenode.Node) { changedNode(n, withoutNodeFile(file), withNodeFile(file+"/", "")) }
+	}
+	user, noLine := withIDRange(defaultIDs, 110*defaultIDs), subuid("ubuntu:100000:65536\n")
+	checkPrerequisites(t, map[string]prerequisiteCase{
+		"no line":              good(user, noLine).butSays("the user kubelet exists, but /etc/subuid has no line", keepOne, "at least 7208960"),
+		"no file for groups":   good(user, withoutNodeFile("etc/subgid")).butSays("/etc/subgid has no line", keepOne),
+		"two lines":            good(user, subuid(line+line)).butSays("/etc/subuid has several lines"),
+		"two faults":           good(user, noLine, subgid(line+line)).butSays("/etc/subuid has no line for it, and /etc/subgid has several lines"),
+		"another first ID":     good(user, subgid("kubelet:131072:7208960\n")).butSays("/etc/subgid gives it another range", keepOne),
+		"another count":        good(user, subgid("kubelet:65536:7274496\n")).butSays("/etc/subgid gives it another range"),
+		"a numeric owner":      good(user, subuid("990:65536:7208960\n")),
+		"a name and a number":  good(user, subuid(line+"990:65536:7208960\n")).butSays("several lines"),
+		"no line beside a pod": good(user, noLine, withRecordAt(3*defaultIDs)).butSays("must include the IDs 196608 to 262143"),
+
+		"a line that does not parse": good(user, subuid("kubelet:65536:7208960 \n"), subgid("")),
+		"a file that is not read":    good(user, noLine, unreadable("etc/subgid")),
+		"a directory service":        good(user, noLine, nsswitch("SUBID:\tsss files\n")),
+		"the same with a bad range":  good(withIDRange(1, 1), nsswitch("subid: sss\n")),
+		"an unknown source":          good(user, noLine, unreadable("etc/nsswitch.conf")),
+		"files as the source":        good(user, noLine, nsswitch("#subid: sss\nsubid: files # not sss\n")).butSays("has no line"),
+		"no getsubids":               good(user, noLine, withoutNodeFile("usr/bin/getsubids")),
+		"without the gate":           good(user, noLine, withRelease("1.35"), withKubeletFlag("--feature-gates=ProcMountType=false,UserNamespacesSupport=false")),
+	})
+	saysNot(t, "verify --root "+withKubelet(t, joinedNode(t, user, noLine, withIDsPerPod(3*defaultIDs)), true), "power of two")
 }
 
 func TestRangeOfUserIDsForAPlannedChange(t *testing.T) {

@@ -35,7 +35,17 @@ func (f Facts) Check() error {
 	for file, fault := range f.Credentials.Faults {
 		err = cmp.Or(err,
 			checkOneOf("credentials", file, node.ClientCertificate, node.ServerCertificate, node.SelfSignedCertificate, node.SelfSignedKey),
-			checkOneOf("credentials", fault, node.CredentialDamaged, node.CredentialMissing, node.CredentialExpired))
+			checkOneOf("credentials", fault, node.FileDamaged, node.FileMissing, node.FileExpired))
+	}
+	for _, bad := range f.Credentials.BadFiles {
+		err = cmp.Or(err,
+			checkOneOf("badFiles", bad.Role, node.KubeconfigRole, node.ClientCARole),
+			checkOneOf("badFiles", bad.Fault, node.FileDamaged, node.FileMissing, node.FileExpired))
+	}
+	for _, bad := range f.UserNamespaces.BadFiles {
+		err = cmp.Or(err,
+			checkOneOf("badFiles", bad.Role, node.SubordinateIDsRole),
+			checkOneOf("badFiles", bad.Fault, node.NoRange, node.SeveralRanges, node.OtherRange))
 	}
 	return err
 }

@@ -54,7 +54,7 @@ func storeFacts(v Facts) storedFacts {
 		BrokenLink:          storedLink(v.BrokenLink),
 		UserNamespaces:      storeUserNamespaces(v.UserNamespaces),
 		SwapIsOn:            v.SwapIsOn,
-		Credentials:         storedCredentials(v.Credentials),
+		Credentials:         storeCredentials(v.Credentials),
 		UnreadManifests:     v.StaticPods.Unread,
 		ManifestCopies:      collections.MapSlice(v.StaticPods.Copies, storeCopies),
 		InvalidManifests: collections.MapSlice(v.StaticPods.Invalid, func(m inventory.InvalidManifest) storedInvalidManifest {
@@ -90,17 +90,33 @@ func loadFacts(s storedFacts) Facts {
 		BrokenLink:          node.BrokenLink(s.BrokenLink),
 		UserNamespaces:      loadUserNamespaces(s.UserNamespaces),
 		SwapIsOn:            s.SwapIsOn,
-		Credentials:         node.Credentials(s.Credentials),
+		Credentials:         loadCredentials(s.Credentials),
 	}
 }
 
 func storeUserNamespaces(v node.UserNamespaces) storedUserNamespaces {
-	return storedUserNamespaces{Lengths: v.Lengths, FirstIDs: v.FirstIDs, Range: (*storedIDRange)(v.Range), Unread: v.Unread}
+	return storedUserNamespaces{Lengths: v.Lengths, FirstIDs: v.FirstIDs, Range: (*storedIDRange)(v.Range), Unread: v.Unread,
+		BadFiles: collections.MapSlice(v.BadFiles, storeBadFile)}
 }
 
 func loadUserNamespaces(s storedUserNamespaces) node.UserNamespaces {
-	return node.UserNamespaces{Lengths: s.Lengths, FirstIDs: s.FirstIDs, Range: (*config.IDRange)(s.Range), Unread: s.Unread}
+	return node.UserNamespaces{Lengths: s.Lengths, FirstIDs: s.FirstIDs, Range: (*config.IDRange)(s.Range), Unread: s.Unread,
+		BadFiles: collections.MapSlice(s.BadFiles, loadBadFile)}
 }
+
+func storeCredentials(v node.Credentials) storedCredentials {
+	return storedCredentials{Dir: v.Dir, Faults: v.Faults, Expiry: v.Expiry, OnlyStopsRotation: v.OnlyStopsRotation,
+		MissingKubeconfig: v.MissingKubeconfig, BadFiles: collections.MapSlice(v.BadFiles, storeBadFile)}
+}
+
+func loadCredentials(s storedCredentials) node.Credentials {
+	return node.Credentials{Dir: s.Dir, Faults: s.Faults, Expiry: s.Expiry, OnlyStopsRotation: s.OnlyStopsRotation,
+		MissingKubeconfig: s.MissingKubeconfig, BadFiles: collections.MapSlice(s.BadFiles, loadBadFile)}
+}
+
+func storeBadFile(v node.BadFile) storedBadFile { return storedBadFile(v) }
+
+func loadBadFile(s storedBadFile) node.BadFile { return node.BadFile(s) }
 
 func loadStaticPods(s storedFacts) inventory.StaticPods {
 	loadInvalid := func(m storedInvalidManifest) inventory.InvalidManifest { return inventory.InvalidManifest(m) }

@@ -67,17 +67,26 @@ type storedFacts struct {
 }
 
 type storedCredentials struct {
-	Dir               string                                       `json:"dir,omitzero"`
-	Faults            map[node.CredentialFile]node.CredentialFault `json:"faults,omitzero"`
-	Expiry            time.Time                                    `json:"expiry,omitzero"`
-	OnlyStopsRotation bool                                         `json:"onlyStopsRotation,omitzero"`
-	MissingKubeconfig string                                       `json:"missingKubeconfig,omitzero"`
+	Dir               string                                 `json:"dir,omitzero"`
+	Faults            map[node.CredentialFile]node.FileFault `json:"faults,omitzero"`
+	Expiry            time.Time                              `json:"expiry,omitzero"`
+	OnlyStopsRotation bool                                   `json:"onlyStopsRotation,omitzero"`
+	MissingKubeconfig string                                 `json:"missingKubeconfig,omitzero"`
+	BadFiles          []storedBadFile                        `json:"badFiles,omitzero"`
+}
+
+type storedBadFile struct {
+	Role   node.FileRole  `json:"role"`
+	Path   string         `json:"path"`
+	Fault  node.FileFault `json:"fault"`
+	Expiry time.Time      `json:"expiry,omitzero"`
 }
 
 type storedUserNamespaces struct {
 	Lengths  map[string]uint32 `json:"lengths,omitzero"`
 	FirstIDs map[string]uint32 `json:"firstIDs,omitzero"`
 	Range    *storedIDRange    `json:"range,omitzero"`
+	BadFiles []storedBadFile   `json:"badFiles,omitzero"`
 	Unread   string            `json:"unread,omitzero"`
 }
 

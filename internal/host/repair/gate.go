@@ -123,7 +123,7 @@ func (j *Job) passGate(steps Steps, phase Phase, interruptedRun *pending) (Steps
 // noReturnError refuses to stop a working kubelet whose next start will fail.
 func (p *Plan) noReturnError() error {
 	return fmt.Errorf("nothing was changed: the kubelet is running, and would not come back after a restart, even with these changes\n"+
-		"run %s, and follow its advice first", p.after.VerifyCommand())
+		"run %s, and follow its advice first", p.after.VerifyCommandForFailure(p.ownFlags))
 }
 
 // runningInitError refuses to stop a working kubelet if its next start may end the work of an init container, which waiting would

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -36,7 +37,7 @@ func (ch idRangeCheck) find() []problem.Problem {
 		return nil
 	}
 	ids, rules := ch.rangeAndRules()
-	if rules.FaultOf(ids) != config.IDRangeIsValid {
+	if len(n.UserNamespaces.BadFiles) > 0 || rules.FaultOf(ids) != config.IDRangeIsValid {
 		return []problem.Problem{{Stops: true, Finding: finding.UserNamespaceRange.At("", ch.whyRefused())}}
 	}
 	var outside []startup.Holder
@@ -71,7 +72,21 @@ func (ch idRangeCheck) whereRangeIs() string {
 	return fmt.Sprintf("/etc/subuid gives the kubelet %d IDs, starting at %d", ids.Count, ids.First)
 }
 
+// rangeFaults completes a sentence that starts with /etc/subuid or /etc/subgid.
+var rangeFaults = map[node.FileFault]string{
+	node.NoRange:       " has no line for it",
+	node.SeveralRanges: " has several lines for it",
+	node.OtherRange:    " gives it another range than /etc/subuid does",
+}
+
 func (ch idRangeCheck) whyRefused() string {
+	var faults []string
+	for _, bad := range ch.Node.UserNamespaces.BadFiles {
+		faults = append(faults, bad.Path+rangeFaults[bad.Fault])
+	}
+	if faults != nil {
+		return "the user kubelet exists, but " + strings.Join(faults, ", and ")
+	}
 	ids, rules := ch.rangeAndRules()
 	fault, isDefault := rules.FaultOf(ids), ch.Node.UserNamespaces.Range == nil
 	fitting := int(ids.Count / rules.PerPod)
@@ -101,8 +116,11 @@ func (ch idRangeCheck) candidates(p problem.Problem) []candidate {
 		return ch.drainingOrGoingBack(p.Pods, "the release and the range in /etc/subuid and /etc/subgid")
 	}
 	ids, rules := ch.rangeAndRules()
+	if len(ch.Node.UserNamespaces.BadFiles) > 0 {
+		return []candidate{changing(ch.correctingRange("keep exactly one line kubelet:FIRST:COUNT, with the same numbers in both files"))}
+	}
 	if ch.Node.UserNamespaces.Range != nil {
-		return []candidate{changing(ch.correctingRange())}
+		return []candidate{changing(ch.correctingRange("correct the line for kubelet"))}
 	}
 	// maxPods gives way only if the user asks to raise it, or if no other number of IDs per pod would help.
 	perPod := rules.NearestPerPod()
@@ -113,10 +131,10 @@ func (ch idRangeCheck) candidates(p problem.Problem) []candidate {
 }
 
 // correctingRange states the rules, and proposes no numbers. Only the operator knows which IDs other programs use.
-func (ch idRangeCheck) correctingRange() Action {
+func (ch idRangeCheck) correctingRange(instruction string) Action {
 	_, rules := ch.rangeAndRules()
-	text := fmt.Sprintf("in /etc/subuid and /etc/subgid, correct the line for kubelet. The first ID and the count must be positive "+
-		"multiples of %d, and the count must be at least %d", rules.PerPod, rules.PerPod*rules.MaxPods)
+	text := fmt.Sprintf("in /etc/subuid and /etc/subgid, %s. The first ID and the count must be positive "+
+		"multiples of %d, and the count must be at least %d", instruction, rules.PerPod, rules.PerPod*rules.MaxPods)
 	if rules.AvoidsLastID {
 		text += ". Their sum must be less than 4294967296"
 	}
@@ -127,5 +145,5 @@ func (ch idRangeCheck) correctingRange() Action {
 		text += fmt.Sprintf(". The range must include the IDs %d to %d, because pods use them", inUse[0], inUse[len(inUse)-1]+rules.PerPod-1)
 	}
 	return Action{Kind: Manual, Text: ch.whereToStep(inNodeShell) + text, preparesEdits: true,
-		effect: func(n *node.Snapshot) { n.UserNamespaces.Range = &widest }}
+		effect: func(n *node.Snapshot) { n.UserNamespaces.Range, n.UserNamespaces.BadFiles = &widest, nil }}
 }

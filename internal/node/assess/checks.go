@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -46,6 +47,14 @@ func newChecker(s *Scenario) checker {
 
 func (ch checker) knowsSettings() bool {
 	return ch.Node.FilesOnlyGap() == nil && !ch.settings().Unreadable
+}
+
+// isSureThat reports whether the kubelet's settings have a property. The flags that a user gives may be only some of the kubelet's, so
+// the node's own settings must then have the property too.
+func (ch checker) isSureThat(has func(config.Effective) bool) bool {
+	n := ch.Node
+	mayOmitFlags := ch.Flags.Kubelet != nil && n.Overridden != nil
+	return has(ch.settings()) && (!mayOmitFlags || has(n.AsInstalled(*n.Overridden)))
 }
 
 // A checkRow says which problems belong to a check: those with one of the findings and, if there are causes, with one

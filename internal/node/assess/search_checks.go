@@ -22,7 +22,7 @@ func (out *solution) addChecks(t *trial) {
 	}
 	complete := func(actions []Action) []Action {
 		actions = unchanged.evict.withWaitForKubelet(actions)
-		return withRestartWarning(guard.guarded(t.search.withEditsApplied(t.withFixAfterEviction(actions, guard.needsPodList))))
+		return withGuideSplit(guard.guarded(t.search.withEditsApplied(t.withFixAfterEviction(actions, guard.needsPodList))))
 	}
 	out.actions = withEditedFlags(complete(out.actions))
 	for i := range out.problems {

@@ -104,7 +104,7 @@ func isRealDespiteDamage(s *Scenario, p problem.Problem) bool {
 // can be brought up, needs are the actions that do so before the drain.
 func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 	switch {
-	case x.node.Node.Kubelet.Running && !x.node.Node.Credentials.Expiry.IsZero():
+	case x.node.Node.Kubelet.Running && x.node.Node.Credentials.HasExpired():
 		// With an expired certificate, the kubelet cannot report that its pods have ended, so the drain would not finish.
 		const text = "the drain needs valid credentials, so first run ckpt verify without your change, and follow its advice until the node is Ready"
 		return []Action{{Kind: Manual, Text: text, when: reviving, effect: renewClientCredentials}}, x.node.Planned

@@ -57,7 +57,7 @@ type Unchecked struct {
 // UncheckedChanges returns the changed settings that may do harm in a way that ckpt does not simulate. Each of settings
 // is FIELD=VALUE, and before and after are the configurations without and with them. For fields that are maps, it
 // compares the two, and lists only the gates that are switched, the thresholds or storage reservations that rise,
-// and the enforced reservations that fall.
+// and the enforced reservations that fall. It lists failSwapOn only if that becomes true.
 func UncheckedChanges(settings []string, before, after Effective) (all []Unchecked) {
 	for _, setting := range settings {
 		name, _, _ := strings.Cut(setting, "=")
@@ -77,6 +77,10 @@ func UncheckedChanges(settings []string, before, after Effective) (all []Uncheck
 				found = []Unchecked{{field + "." + storage, RiskStorage}}
 			}
 			found = append(found, FallingLimits(before, after)...)
+		case FailSwapOnField:
+			if after.RefusesSwap() { // allowing swap cannot stop a kubelet
+				found = []Unchecked{{name, class}}
+			}
 		default:
 			found = []Unchecked{{name, class}}
 		}

@@ -25,6 +25,8 @@ const (
 	Scalar
 	// Path is a file, directory or socket that ckpt follows or validates.
 	Path
+	// AbsolutePath is a file that ckpt follows only if its path is absolute. Any other value is free text.
+	AbsolutePath
 	// HostName is the name of the node.
 	HostName
 	// Subfields are more fields, or a list of objects that have them.
@@ -57,6 +59,8 @@ func (f Flag) Content() Content {
 		return Foreign
 	case slices.Contains(pathFlags, row.name):
 		return Path
+	case fieldContent == AbsolutePath:
+		return AbsolutePath
 	case row.name == "hostname-override":
 		return HostName
 	case slices.Contains(scalarKinds, row.kind), fieldContent == Scalar:
@@ -114,6 +118,8 @@ var fieldContents = sync.OnceValue(func() map[string]Content {
 			content = Subfields
 		case slices.Contains(pathFields, f.name):
 			content = Path
+		case f.name == clientCAFile:
+			content = AbsolutePath
 		case slices.Contains(scalarTypes, basic), f.name == "containerLogMaxSize", f.name == "showHiddenMetricsForVersion":
 			content = Scalar
 		case (basic == "string" || strings.HasSuffix(basic, "[]string")) && !simulated[top] && valid[f.name] == nil:

@@ -6,6 +6,11 @@ const FailSwapOnField = "failSwapOn"
 // RefusesSwap reports whether the kubelet exits if the node has swap.
 func (e Effective) RefusesSwap() bool { return isSet(e.setting(FailSwapOnField)) }
 
+const clientCAFile = "authentication.x509.clientCAFile"
+
+// ClientCAFile returns the path of the file with which the kubelet verifies its clients, or "" if it has none.
+func (e Effective) ClientCAFile() string { return e.setting(clientCAFile).text() }
+
 // RotatesClientCertificate reports whether the kubelet renews its client certificate itself.
 func (e Effective) RotatesClientCertificate() bool { return isSet(e.setting("rotateCertificates")) }
 

@@ -203,12 +203,12 @@ func (c *Config) lookUp(field string) any {
 // groupOf returns the object within fields that has a field such as "logging.format", and the field's name there. The
 // object is nil if it is missing.
 func groupOf(fields map[string]any, field string) (group map[string]any, name string) {
-	parent, name, nested := strings.Cut(field, ".")
+	parent, rest, nested := strings.Cut(field, ".")
 	if !nested {
 		return fields, field
 	}
 	group, _ = fields[parent].(map[string]any)
-	return group, name
+	return groupOf(group, rest)
 }
 
 // text returns a single value as it is written. It returns "" for a list, an object or a missing value.

@@ -13,7 +13,7 @@ var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stop
 	// "stat" shows that the file is missing. Other errors of that file have other causes.
 	Texts: []Text{"unable to load bootstrap kubeconfig: stat"},
 	Says:  "it has no valid credentials",
-	Cause: "likely an expired or damaged client certificate; kubeadm deletes the bootstrap kubeconfig on purpose",
+	Cause: "likely an expired or damaged client certificate, a damaged kubeconfig, or a failed join; kubeadm deletes the bootstrap kubeconfig on purpose",
 }, {
 	ID:    "credential-missing",
 	Texts: []Text{"kubeconfig: stat {path}: no such file", "unable to read client-cert {path} for {} no such file"},
@@ -21,11 +21,26 @@ var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stop
 	Cause: "put the file back, or get new credentials",
 	Rank:  Common,
 }, {
+	ID: "kubeconfig-damaged",
+	// The words before "kubeconfig" set these errors apart from those of the bootstrap kubeconfig.
+	Texts: []Text{"unable to load kubeconfig: invalid configuration: no configuration", "invalid kubeconfig: invalid configuration: no configuration",
+		"unable to load kubeconfig: error loading {error}", "invalid kubeconfig: error loading {error}"},
+	Says:  "its kubeconfig is damaged or unreadable: {error}",
+	Cause: "put the file back, or get new credentials",
+	Rank:  Common,
+}, {
+	ID:    "client-ca-unusable",
+	Texts: []Text{"unable to load client CA file {path}: {error}"},
+	Says:  "{path} is missing or unusable: {error}",
+	Cause: "put the file back, or copy it from another node",
+	Rank:  Common,
+}, {
 	ID: "certificate-damaged",
 	// Only a starting kubelet prints "certificate manager". A running one logs the rest if it cannot store a new certificate, and goes on.
 	Texts: []Text{`certificate manager: could not convert data from "{path}"`},
 	Says:  "{path} is damaged",
 	Cause: "replace a client certificate, or delete a server certificate",
+	Rank:  Common,
 }, {
 	ID: "serving-pair-unusable",
 	Texts: []Text{"failed to initialize file based certificate manager", `"Failed to listen and serve" err="tls: {}`,
@@ -37,6 +52,12 @@ var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stop
 	Texts: []Text{"kubelet user assigned {error}"},
 	Says:  "it refuses its range of user IDs: {error}",
 	Cause: "check /etc/subuid, maxPods and userNamespaces.idsPerPod",
+	Codes: codes(finding.UserNamespaceRange),
+}, {
+	ID:    "user-namespace-no-range",
+	Texts: []Text{"error retrieving additional uids", "error retrieving additional gids"},
+	Says:  "it gets no user IDs",
+	Cause: "likely /etc/subuid or /etc/subgid lacks the user kubelet",
 	Codes: codes(finding.UserNamespaceRange),
 }, {
 	ID:    "user-namespace-outside",

@@ -111,6 +111,11 @@ func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 			return redactFlagValue(f, Words{})
 		}
 		return Path(f.Value)
+	case config.AbsolutePath:
+		if IsAbsolutePath(f.Value) {
+			return f.Value
+		}
+		return redactFlagValue(f, Words{})
 	case config.Scalar:
 		if f.IsTyped() || isNearlyScalar(f.Value) {
 			return f.Value

@@ -111,7 +111,7 @@ func (c *publicFields) addValue(path string, expected config.Content) {
 	case json.Number:
 		// A number in a field for text is a mistake. Treating it as a Scalar keeps it, so that ckpt can tell the user to put it in
 		// quotes. That is not done in a map of free text, such as staticPodURLHeader, where the number may be a token.
-		if inMap := path == ""; expected == config.FreeText && !inMap {
+		if inMap := path == ""; (expected == config.FreeText || expected == config.AbsolutePath) && !inMap {
 			expected = config.Scalar
 		}
 		c.addText(token.String(), expected)
@@ -170,6 +170,10 @@ func (c *publicFields) addText(text string, expected config.Content) {
 		}
 	case config.Path:
 		if isPathOrSocket(text) {
+			c.public.Add(text)
+		}
+	case config.AbsolutePath:
+		if IsAbsolutePath(text) {
 			c.public.Add(text)
 		}
 	case config.Settings:

@@ -156,6 +156,9 @@ func IsPath(text string) bool {
 	return pathChars().MatchString(text)
 }
 
+// IsAbsolutePath reports whether text is a path that starts at the root, and nothing else.
+func IsAbsolutePath(text string) bool { return strings.HasPrefix(text, "/") && IsPath(text) }
+
 // IsHostName reports whether text can be the name of a node. Such a name never starts with a dash, so no command reads it as an
 // option.
 func IsHostName(text string) bool { return hostName().MatchString(text) }

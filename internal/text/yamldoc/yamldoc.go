@@ -35,7 +35,12 @@ func ToJSON(text []byte) ([]byte, error) {
 	if IsJSON(text) {
 		return text, nil
 	}
-	if _, err := ExpandedSize(text); err != nil {
+	return YAMLToJSON(text)
+}
+
+// YAMLToJSON is like [ToJSON], but parses text as YAML even if it starts with "{".
+func YAMLToJSON(text []byte) ([]byte, error) {
+	if _, err := expandedYAMLSize(text); err != nil {
 		return nil, err
 	}
 	return yaml.YAMLToJSON(text)
@@ -43,8 +48,15 @@ func ToJSON(text []byte) ([]byte, error) {
 
 // ExpandedSize estimates the size of what [ToJSON] reads, with aliases replaced. Its only error is [ErrTooLarge].
 func ExpandedSize(text []byte) (int, error) {
+	if IsJSON(text) {
+		return len(text), nil
+	}
+	return expandedYAMLSize(text)
+}
+
+func expandedYAMLSize(text []byte) (int, error) {
 	var root node
-	if IsJSON(text) || !mayHaveAliases(text) || yaml2.Unmarshal(text, &root) != nil {
+	if !mayHaveAliases(text) || yaml2.Unmarshal(text, &root) != nil {
 		return len(text), nil
 	}
 	m := newMeter(text)

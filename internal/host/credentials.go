@@ -1,0 +1,158 @@
+package host
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/tls"
+	"encoding/pem"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
+)
+
+// credentialReader checks the kubeconfig and the certificates of a kubelet. It reports nothing about a file that it may not read.
+type credentialReader struct {
+	files nodeFiles
+	// dir, kubeconfig and bootstrap are --cert-dir, --kubeconfig and --bootstrap-kubeconfig.
+	dir, kubeconfig, bootstrap string
+	found                      node.Credentials
+}
+
+// readCredentials checks the files of a kubelet that is launched in this way. clientCA is the path of its client CA file, or "".
+func readCredentials(files nodeFiles, launch node.Layout, clientCA string) node.Credentials {
+	args := launch.Args.Strings()
+	c := credentialReader{files: files}
+	dir, _ := config.LastValue(args, "cert-dir")
+	c.dir = cmp.Or(dir, node.DefaultCertDir)
+	c.kubeconfig, _ = config.LastValue(args, "kubeconfig")
+	c.bootstrap, _ = config.LastValue(args, "bootstrap-kubeconfig")
+	isRelative := func(file string) bool { return file != "" && !path.IsAbs(file) }
+	if slices.ContainsFunc([]string{c.dir, c.kubeconfig, c.bootstrap}, isRelative) { // such a path depends on the working directory
+		return node.Credentials{}
+	}
+	if c.kubeconfig != "" { // a standalone kubelet has no client, and joins no cluster
+		c.checkClient()
+		c.checkClientCA(clientCA, launch.UsesKubeadm())
+	}
+	c.checkServingPairs()
+	return c.found
+}
+
+// hasJoined reports whether the node has the directories that it gets when it joins a cluster.
+func (c *credentialReader) hasJoined() bool {
+	return c.files.isDir(path.Dir(c.kubeconfig)) && c.files.isDir(c.dir)
+}
+
+// checkClient checks the kubeconfig and the client certificate. A kubelet that can bootstrap replaces both if they are unusable.
+func (c *credentialReader) checkClient() {
+	_, err := c.files.stat(c.bootstrap)
+	canBootstrap := c.bootstrap != "" && !input.IsAbsent(err)
+	content, err := c.files.readFile(c.kubeconfig)
+	switch {
+	case canBootstrap:
+	case input.IsAbsent(err) && c.hasJoined():
+		c.found.MissingKubeconfig = secret.Path(c.kubeconfig)
+	case err == nil:
+		c.checkKubeconfig(content)
+	}
+	isInKubeconfig := bytes.Contains(content, []byte(path.Join(c.dir, string(node.ClientCertificate))))
+	c.checkClientCertificate(isInKubeconfig && !canBootstrap)
+}
+
+func (c *credentialReader) checkKubeconfig(content []byte) {
+	bad := node.BadFile{Role: node.KubeconfigRole, Path: secret.Path(c.kubeconfig)}
+	switch isDamaged, expiry := examineKubeconfig(content); {
+	case isDamaged:
+		bad.Fault = node.FileDamaged
+	case c.refusesAsExpired(expiry):
+		bad.Fault, bad.Expiry = node.FileExpired, expiry
+	default:
+		return
+	}
+	c.found.BadFiles = append(c.found.BadFiles, bad)
+}
+
+// checkClientCertificate checks the certificate that the kubelet rotates. isNeeded is set if the kubelet has no other credentials.
+func (c *credentialReader) checkClientCertificate(isNeeded bool) {
+	pair, err := c.read(node.ClientCertificate) // only once, because a rotation may replace the file
+	switch expiry, loads := loadPair(pair, pair); {
+	case input.IsAbsent(err) && isNeeded:
+		c.addFault(node.ClientCertificate, node.FileMissing)
+	case err != nil:
+	case !loads:
+		c.addFault(node.ClientCertificate, node.FileDamaged)
+		c.found.OnlyStopsRotation = !isNeeded
+	case isNeeded && c.refusesAsExpired(expiry):
+		c.addFault(node.ClientCertificate, node.FileExpired)
+		c.found.Expiry = expiry
+	}
+}
+
+// refusesAsExpired reports whether the kubelet refuses a client certificate with this expiry, which is zero if it is unknown. Without
+// --bootstrap-kubeconfig, the kubelet does not check the date.
+func (c *credentialReader) refusesAsExpired(expiry time.Time) bool {
+	return c.bootstrap != "" && !expiry.IsZero() && time.Now().After(expiry)
+}
+
+// checkClientCA reports a missing file only on a node of kubeadm. A vendor's kubelet may see the file where ckpt does not.
+func (c *credentialReader) checkClientCA(file string, usesKubeadm bool) {
+	if !secret.IsAbsolutePath(file) || !c.hasJoined() {
+		return
+	}
+	bad := node.BadFile{Role: node.ClientCARole, Path: file}
+	content, err := c.files.readFile(file)
+	switch block, _ := pem.Decode(content); {
+	case input.IsAbsent(err) && usesKubeadm:
+		bad.Fault = node.FileMissing
+	case err == nil && block == nil:
+		bad.Fault = node.FileDamaged
+	default:
+		return
+	}
+	c.found.BadFiles = append(c.found.BadFiles, bad)
+}
+
+// checkServingPairs checks both certificates that the kubelet can use for its HTTPS API.
+func (c *credentialReader) checkServingPairs() {
+	certificate, certificateErr := c.read(node.SelfSignedCertificate)
+	key, keyErr := c.read(node.SelfSignedKey)
+	switch _, loads := loadPair(certificate, key); {
+	case certificateErr == nil && keyErr == nil && !loads:
+		c.addFault(node.SelfSignedCertificate, node.FileDamaged)
+	case certificateErr == nil && input.IsAbsent(keyErr):
+		c.addFault(node.SelfSignedKey, node.FileMissing)
+	case keyErr == nil && input.IsAbsent(certificateErr):
+		c.addFault(node.SelfSignedCertificate, node.FileMissing)
+	}
+
+	pair, err := c.read(node.ServerCertificate)
+	if _, loads := loadPair(pair, pair); err == nil && !loads {
+		c.addFault(node.ServerCertificate, node.FileDamaged)
+	}
+}
+
+func (c *credentialReader) read(file node.CredentialFile) ([]byte, error) {
+	return c.files.readFile(path.Join(c.dir, string(file)))
+}
+
+// addFault records a bad file in --cert-dir. The fields stay zero until then, so that the archive of a healthy node omits them.
+func (c *credentialReader) addFault(file node.CredentialFile, fault node.FileFault) {
+	if c.found.Faults == nil {
+		c.found.Dir, c.found.Faults = secret.Path(c.dir), map[node.CredentialFile]node.FileFault{}
+	}
+	c.found.Faults[file] = fault
+}
+
+// loadPair reports whether a certificate and its key load, and when the certificate expires.
+func loadPair(certificate, key []byte) (expiry time.Time, loads bool) {
+	pair, err := tls.X509KeyPair(certificate, key)
+	if err != nil {
+		return time.Time{}, false
+	}
+	return pair.Leaf.NotAfter, true
+}
