@@ -56,7 +56,7 @@ func trustClientCA(n *fakenode.Node) {
 }
 
 func TestKubeconfig(t *testing.T) {
-	const isDamaged = "/" + ownKubeconfig + " is not valid YAML, or has no current-context"
+	const isDamaged = "/" + ownKubeconfig + " is empty, is not valid YAML, or has no current-context"
 	const hasExpired = "the certificate in /" + ownKubeconfig + " expired on 2026-03-04 at 05:06 UTC"
 	canBootstrap, noBootstrapFlag := withNodeFile(bootstrapFile, "{}"), withKubeletFlag("--bootstrap-kubeconfig=")
 	content := func(text string) nodeChange { return withNodeFile(ownKubeconfig, text) }
@@ -167,6 +167,16 @@ func TestKubeconfigAndClientCAStayOnTheNode(t *testing.T) {
 	}
 }
 
+func TestClientCAThatIsNoAbsolutePathStaysMasked(t *testing.T) {
+	for _, value := range []string{"swordfish", "/etc/ca.crt token=swordfish"} {
+		root := withKubelet(t, joinedNode(t, withClientCAField(value)), true)
+		says(t, "verify --show-secrets --root "+root, exitGood)
+		if strings.Contains(unzipped(t, collected(t, root)), "swordfish") {
+			t.Errorf("the archive has the value %q", value)
+		}
+	}
+}
+
 // The archive may come from anybody.
 func TestBadFilesOfAnArchiveAreChecked(t *testing.T) {
 	archive := collected(t, withKubelet(t, joinedNode(t, emptyKubeconfig, withIDRange(defaultIDs, defaultIDs), withoutNodeFile("etc/subgid")), true))
@@ -226,7 +236,7 @@ func TestNoteOnAFailedJoin(t *testing.T) {
 
 func TestPairThatACAMayHaveSigned(t *testing.T) {
 	root := withKubelet(t, joinedNode(t, withKubeletFlag("--cert-dir=/data/certs"), withNodeFile("data/certs/kubelet.crt", "")), true)
-	saysInOrder(t, "verify --root "+root, "put /data/certs/kubelet.crt and /data/certs/kubelet.key back from a backup", "sign a new pair", "delete both")
+	saysInOrder(t, "verify --root "+root, "put /data/certs/kubelet.crt and /data/certs/kubelet.key back from a backup", "sign a new pair", "Delete both")
 	saysNot(t, "verify -o json --root "+root, "rm -f")
 
 	inDefault := withKubelet(t, joinedNode(t, withKubeletFlag("--cert-dir=/"+pki), withNodeFile(selfSignedCert, "")), true)

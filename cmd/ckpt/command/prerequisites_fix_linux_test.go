@@ -78,13 +78,14 @@ func TestFixWithSomeFlagsBesideAPrerequisite(t *testing.T) {
 		changes     []nodeChange
 		args, fault string
 	}{
-		"a flag allows swap":            {[]nodeChange{turnSwapOn, allowSwap}, someFlags, ""},
-		"that flag overrides the file":  {[]nodeChange{turnSwapOn, allowSwap, withSetting("failSwapOn", true)}, someFlags, ""},
-		"a given flag refuses swap":     {[]nodeChange{turnSwapOn, allowSwap}, "--allow-loss --kubelet-flags=--fail-swap-on=true", "swap is on"},
-		"a given flag allows swap":      {[]nodeChange{turnSwapOn}, "--allow-loss --kubelet-flags=--fail-swap-on=false", ""},
-		"a flag replaces a bad pair":    {[]nodeChange{withNodeFile(selfSignedCert, ""), withKubeletFlag("--rotate-server-certificates")}, someFlags, ""},
-		"a flag names a bad client CA":  {[]nodeChange{withKubeletFlag(clientCAFlag), emptyClientCA}, someFlags, "ca.crt is damaged"},
-		"a given flag replaces that CA": {[]nodeChange{trustClientCA, emptyClientCA}, "--allow-loss --kubelet-flags=--client-ca-file=/etc/new.crt", ""},
+		"a flag allows swap":              {[]nodeChange{turnSwapOn, allowSwap}, someFlags, ""},
+		"that flag overrides the file":    {[]nodeChange{turnSwapOn, allowSwap, withSetting("failSwapOn", true)}, someFlags, ""},
+		"a given flag refuses swap":       {[]nodeChange{turnSwapOn, allowSwap}, "--allow-loss --kubelet-flags=--fail-swap-on=true", "swap is on"},
+		"a given flag allows swap":        {[]nodeChange{turnSwapOn}, "--allow-loss --kubelet-flags=--fail-swap-on=false", ""},
+		"a flag replaces a bad pair":      {[]nodeChange{withNodeFile(selfSignedCert, ""), withKubeletFlag("--rotate-server-certificates")}, someFlags, ""},
+		"a given flag selects a bad pair": {[]nodeChange{withNodeFile(serverPair, "")}, "--allow-loss --kubelet-flags=--rotate-server-certificates", "is damaged"},
+		"a flag names a bad client CA":    {[]nodeChange{withKubeletFlag(clientCAFlag), emptyClientCA}, someFlags, "ca.crt is damaged"},
+		"a given flag replaces that CA":   {[]nodeChange{trustClientCA, emptyClientCA}, "--allow-loss --kubelet-flags=--client-ca-file=/etc/new.crt", ""},
 	} {
 		t.Run(title, func(t *testing.T) {
 			// The given flags then lack a setting that ckpt simulates, so they describe a change.

@@ -199,7 +199,9 @@ func TestPlannedChangeBesideAnUnmetPrerequisite(t *testing.T) {
 	expired := verify(policyOff, true, expireClient)
 	saysInOrder(t, expired, "expired on", askAgain, "kubectl drain")
 	saysNot(t, expired, kubeadmsGuide)
-	saysInOrder(t, verify(policyOff, true, embedExpired), "expired on", askAgain, "kubectl drain")
+	saysInOrder(t, verify(policyOff, true, embedExpired, withSetting("rotateCertificates", false)), "expired on", askAgain, "kubectl drain")
+	// With rotation, it no longer uses the certificate within the kubeconfig.
+	saysInOrder(t, verify(policyOff, true, embedExpired), "expired on", "kubectl drain", stopGuide, "ckpt fix", "kubectl uncordon", finishGuide)
 	saysNot(t, verify("", true, expireClient, withIDRange(defaultIDs, 110*defaultIDs), withRecordAt(lastBlock)), "kubectl drain")
 }
 

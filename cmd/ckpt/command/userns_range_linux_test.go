@@ -95,7 +95,7 @@ func TestRangeOfUserIDs(t *testing.T) {
 
 // The expected results follow getKubeletMappings in the kubelet's pkg/kubelet, and list_owner_ranges in shadow's lib/subordinateio.c.
 func TestLinesOfTheUserKubelet(t *testing.T) {
-	const line, keepOne = "kubelet:65536:7208960\n", "keep exactly one line kubelet:FIRST:COUNT"
+	const line, oneLine = "kubelet:65536:7208960\n", "give the user kubelet exactly one line kubelet:FIRST:COUNT"
 	subuid := func(content string) nodeChange { return withNodeFile("etc/subuid", content) }
 	subgid := func(content string) nodeChange { return withNodeFile("etc/subgid", content) }
 	nsswitch := func(content string) nodeChange {
@@ -106,12 +106,12 @@ func TestLinesOfTheUserKubelet(t *testing.T) {
 	}
 	user, noLine := withIDRange(defaultIDs, 110*defaultIDs), subuid("ubuntu:100000:65536\n")
 	checkPrerequisites(t, map[string]prerequisiteCase{
-		"no line":              good(user, noLine).butSays("the user kubelet exists, but /etc/subuid has no line", keepOne, "at least 7208960"),
-		"no file for groups":   good(user, withoutNodeFile("etc/subgid")).butSays("/etc/subgid has no line", keepOne),
+		"no line":              good(user, noLine).butSays("the user kubelet exists, but /etc/subuid has no line", oneLine, "at least 7208960"),
+		"no file for groups":   good(user, withoutNodeFile("etc/subgid")).butSays("/etc/subgid has no line", oneLine),
 		"two lines":            good(user, subuid(line+line)).butSays("/etc/subuid has several lines"),
 		"two faults":           good(user, noLine, subgid(line+line)).butSays("/etc/subuid has no line for it, and /etc/subgid has several lines"),
-		"another first ID":     good(user, subgid("kubelet:131072:7208960\n")).butSays("/etc/subgid gives it another range", keepOne),
-		"another count":        good(user, subgid("kubelet:65536:7274496\n")).butSays("/etc/subgid gives it another range"),
+		"another first ID":     good(user, subgid("kubelet:131072:7208960\n")).butSays("/etc/subgid gives it a different range", oneLine),
+		"another count":        good(user, subgid("kubelet:65536:7274496\n")).butSays("/etc/subgid gives it a different range"),
 		"a numeric owner":      good(user, subuid("990:65536:7208960\n")),
 		"a name and a number":  good(user, subuid(line+"990:65536:7208960\n")).butSays("several lines"),
 		"no line beside a pod": good(user, noLine, withRecordAt(3*defaultIDs)).butSays("must include the IDs 196608 to 262143"),

@@ -45,37 +45,36 @@ func (ch credentialCheck) find() []problem.Problem {
 	if (c.Faults == nil && c.MissingKubeconfig == "" && c.BadFiles == nil) || !ch.knowsSettings() {
 		return nil
 	}
+	settings, _ := ch.prerequisiteSettings()
 	if ch.asksAbout("cert-dir", "kubeconfig", "bootstrap-kubeconfig") {
-		return ch.clientCAProblems()
+		return ch.clientCAProblems(settings)
 	}
-	return slices.Concat(ch.clientCAProblems(), ch.servingProblems(), ch.clientProblems())
+	return slices.Concat(ch.clientCAProblems(settings), ch.servingProblems(settings), ch.clientProblems(settings))
 }
 
-func (ch credentialCheck) clientCAProblems() []problem.Problem {
+func (ch credentialCheck) clientCAProblems(settings config.Effective) []problem.Problem {
 	bad := ch.Node.Credentials.BadFile(node.ClientCARole)
-	asked := ch.settings().ClientCAFile()
-	mayBeOmitted := asked == "" && ch.Flags.Kubelet != nil // the user's flags may be only some of the kubelet's
-	if bad.Fault == "" || (asked != bad.Path && !mayBeOmitted) {
+	if bad.Fault == "" || bad.Path != settings.ClientCAFile() { // the question may name another file
 		return nil
 	}
 	return []problem.Problem{credentialProblem(badClientCA, bad.Path, bad.Path+" is "+string(bad.Fault))}
 }
 
-func (ch credentialCheck) servingProblems() (found []problem.Problem) {
+func (ch credentialCheck) servingProblems(settings config.Effective) (found []problem.Problem) {
 	faults := ch.Node.Credentials.Faults
 	certificate, key := ch.pathOf(node.SelfSignedCertificate), ch.pathOf(node.SelfSignedKey)
 	switch {
-	case !ch.isSureThat(config.Effective.SignsServingCertificate):
+	case !settings.SignsServingCertificate():
 	case faults[node.SelfSignedCertificate] == node.FileMissing:
 		found = append(found, credentialProblem(badSelfSignedPair, certificate, certificate+" is missing, but its key exists"))
 	case faults[node.SelfSignedKey] == node.FileMissing:
 		found = append(found, credentialProblem(badSelfSignedPair, key, key+" is missing, but its certificate exists"))
-	case faults[node.SelfSignedCertificate] == node.FileDamaged && ch.isSureThat(config.Effective.LoadsServingCertificate):
+	case faults[node.SelfSignedCertificate] == node.FileDamaged && settings.LoadsServingCertificate():
 		found = append(found, credentialProblem(badSelfSignedPair, certificate, certificate+" or "+key+" is damaged"))
 	}
 
 	// The kubelet prefers this file even to a pair that the operator has configured.
-	if faults[node.ServerCertificate] != "" && ch.isSureThat(config.Effective.RequestsServingCertificate) {
+	if faults[node.ServerCertificate] != "" && settings.RequestsServingCertificate() {
 		server := ch.pathOf(node.ServerCertificate)
 		found = append(found, credentialProblem(badRequestedPair, server, server+" is damaged"))
 	}
@@ -83,10 +82,10 @@ func (ch credentialCheck) servingProblems() (found []problem.Problem) {
 }
 
 // clientProblems returns the problems of the client certificate and the kubeconfig. One step solves them all.
-func (ch credentialCheck) clientProblems() (found []problem.Problem) {
+func (ch credentialCheck) clientProblems(settings config.Effective) (found []problem.Problem) {
 	c := ch.Node.Credentials
 	client := ch.pathOf(node.ClientCertificate)
-	isUnused := c.OnlyStopsRotation && !ch.isSureThat(config.Effective.RotatesClientCertificate)
+	isUnused := c.OnlyStopsRotation && !settings.RotatesClientCertificate()
 	switch fault := c.Faults[node.ClientCertificate]; {
 	case fault == node.FileExpired:
 		found = append(found, credentialProblem(expiredClient, client, client+expiredOn(c.Expiry)))
@@ -100,7 +99,7 @@ func (ch credentialCheck) clientProblems() (found []problem.Problem) {
 	case bad.Fault == node.FileExpired:
 		found = append(found, credentialProblem(expiredClient, bad.Path, "the certificate in "+bad.Path+expiredOn(bad.Expiry)))
 	case bad.Fault != "":
-		found = append(found, credentialProblem(damagedKubeconfig, bad.Path, bad.Path+" is not valid YAML, or has no current-context"))
+		found = append(found, credentialProblem(damagedKubeconfig, bad.Path, bad.Path+" is empty, is not valid YAML, or has no current-context"))
 	}
 	return found
 }

@@ -18,13 +18,15 @@ func (ch credentialCheck) renewingClient() Action {
 		"in kubeadm's troubleshooting guide"
 	if !n.Credentials.HasExpired() { // a backup would have expired too
 		var files []string
-		for _, p := range ch.clientProblems() {
+		settings, _ := ch.prerequisiteSettings()
+		for _, p := range ch.clientProblems(settings) {
 			files = append(files, p.Finding.Path)
 		}
 		a.Text = "put " + words.And(files...) + " back from a backup, or " + a.Text
 	}
 	if !n.HadPods && !n.Running.HasRunningPods() && !hasAssignments(n) {
-		a.note = "this node seems never to have had a pod. If it has failed to join its cluster, correct the cause of that failure, and join again"
+		a.note = "this node seems never to have had a pod. If it has failed to join its cluster, skip these steps, " +
+			"correct the cause of that failure, and join again"
 	}
 	return a
 }
@@ -65,7 +67,7 @@ func (ch credentialCheck) replacingSelfSignedPair() Action {
 	}
 	a.Run = ""
 	a.Text = "put " + ch.pathOf(node.SelfSignedCertificate) + " and " + ch.pathOf(node.SelfSignedKey) + " back from a backup, " +
-		"or have your CA sign a new pair. Only if the pair was self-signed, you can delete both files, and the kubelet makes new ones"
+		"or have your CA sign a new pair. Delete both files only if the pair was self-signed; the kubelet then makes new ones"
 	return a
 }
 

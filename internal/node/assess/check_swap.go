@@ -11,19 +11,13 @@ import (
 type swapCheck struct{ baseCheck }
 
 func (ch swapCheck) find() []problem.Problem {
-	if !ch.Node.SwapIsOn || !ch.knowsSettings() || !ch.settings().RefusesSwap() {
+	if !ch.Node.SwapIsOn || !ch.knowsSettings() {
 		return nil
 	}
-	if !ch.isSureThat(config.Effective.RefusesSwap) && !ch.isSetByUser(config.FailSwapOnField) {
+	if settings, _ := ch.prerequisiteSettings(); !settings.RefusesSwap() {
 		return nil
 	}
 	return []problem.Problem{{Stops: true, Field: config.FailSwapOnField, Finding: finding.SwapOn.At(config.FailSwapOnField)}}
-}
-
-// isSetByUser reports whether a flag or a file that the user has given sets a field, and not one of the node's own files.
-func (ch swapCheck) isSetByUser(field string) bool {
-	given := &ch.Node.Source
-	return given.Sets(field) && !ch.Node.OverriddenSource.HasFile(given.Place(field).File)
 }
 
 // candidates leaves the choice to the operator, and has no command for scripts. swapoff can run the node out of memory.

@@ -76,7 +76,7 @@ func (ch idRangeCheck) whereRangeIs() string {
 var rangeFaults = map[node.FileFault]string{
 	node.NoRange:       " has no line for it",
 	node.SeveralRanges: " has several lines for it",
-	node.OtherRange:    " gives it another range than /etc/subuid does",
+	node.OtherRange:    " gives it a different range than /etc/subuid",
 }
 
 func (ch idRangeCheck) whyRefused() string {
@@ -117,7 +117,7 @@ func (ch idRangeCheck) candidates(p problem.Problem) []candidate {
 	}
 	ids, rules := ch.rangeAndRules()
 	if len(ch.Node.UserNamespaces.BadFiles) > 0 {
-		return []candidate{changing(ch.correctingRange("keep exactly one line kubelet:FIRST:COUNT, with the same numbers in both files"))}
+		return []candidate{changing(ch.correctingRange("give the user kubelet exactly one line kubelet:FIRST:COUNT, the same in both files"))}
 	}
 	if ch.Node.UserNamespaces.Range != nil {
 		return []candidate{changing(ch.correctingRange("correct the line for kubelet"))}

@@ -49,12 +49,24 @@ func (ch checker) knowsSettings() bool {
 	return ch.Node.FilesOnlyGap() == nil && !ch.settings().Unreadable
 }
 
-// isSureThat reports whether the kubelet's settings have a property. The flags that a user gives may be only some of the kubelet's, so
-// the node's own settings must then have the property too.
-func (ch checker) isSureThat(has func(config.Effective) bool) bool {
+// prerequisiteSettings returns the settings that decide on swap and the credentials. The flags that a user gives may be only some of
+// the kubelet's, so with --kubelet-flags, each setting that the user leaves out keeps the node's own value. changes are the others,
+// as FIELD=VALUE.
+func (ch checker) prerequisiteSettings() (settings config.Effective, changes []string) {
 	n := ch.Node
-	mayOmitFlags := ch.Flags.Kubelet != nil && n.Overridden != nil
-	return has(ch.settings()) && (!mayOmitFlags || has(n.AsInstalled(*n.Overridden)))
+	if ch.Flags.Kubelet == nil || n.Overridden == nil {
+		return ch.settings(), nil
+	}
+	own, ownSettings := n.OverriddenSource, n.AsInstalled(*n.Overridden)
+	for _, field := range config.PrerequisiteFields {
+		value, isSet := ch.settings().Text(field)
+		ownValue, _ := ownSettings.Text(field)
+		isFromUser := !own.HasFile(n.Source.Place(field).File)
+		if isSet && isFromUser && value != ownValue && own.Change(field+"="+value, nil) == nil {
+			changes = append(changes, field+"="+value)
+		}
+	}
+	return n.AsInstalled(own.Config()), changes
 }
 
 // A checkRow says which problems belong to a check: those with one of the findings and, if there are causes, with one

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
 
@@ -13,23 +12,20 @@ func (r *Result) LacksPrerequisite() bool {
 	return slices.ContainsFunc(r.Main.found, isUnmetPrerequisite)
 }
 
-// VerifyCommandForFailure returns a command that shows why the kubelet of r, which may be nil, does not start. ckpt verify does not
-// check swap and credentials with --kubelet-flags. For those faults, the command gets the flags own, which select the node's own settings.
-func (r *Result) VerifyCommandForFailure(own NodeFlags) string {
-	if r == nil || r.Options.Flags.Kubelet == nil {
+// VerifyCommandForFailure returns a command that shows why the kubelet of r does not start. r may be nil.
+//
+// With --kubelet-flags, ckpt verify does not check swap and the credentials. For those faults, the command reads the node with
+// ownFlags instead.
+func (r *Result) VerifyCommandForFailure(ownFlags NodeFlags) string {
+	isHiddenByFlags := func(p problem.Problem) bool { return isOneOf(p, finding.SwapOn, finding.CredentialUnusable) }
+	if r == nil || r.Options.Flags.Kubelet == nil || !slices.ContainsFunc(r.Main.found, isHiddenByFlags) {
 		return r.VerifyCommand()
 	}
 	ch := r.mainChecker()
-	has := func(code finding.Row) bool {
-		return slices.ContainsFunc(r.Main.found, func(p problem.Problem) bool { return isOneOf(p, code) })
-	}
+	_, changes := ch.prerequisiteSettings()
 	verify := ch.command.verifyAt(here)
-	if has(finding.SwapOn) || has(finding.CredentialUnusable) {
-		verify.flags = &own
-	}
-	if has(finding.SwapOn) && !ch.isSureThat(config.Effective.RefusesSwap) { // only the user's settings refuse swap
-		verify.args += SetFlags([]string{config.FailSwapOnField + "=true"})
-	}
+	verify.flags = &ownFlags
+	verify.args += SetFlags(changes)
 	return verify.String()
 }
 

@@ -104,7 +104,7 @@ func isRealDespiteDamage(s *Scenario, p problem.Problem) bool {
 // can be brought up, needs are the actions that do so before the drain.
 func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 	switch {
-	case x.node.Node.Kubelet.Running && x.node.Node.Credentials.HasExpired():
+	case x.node.Node.Kubelet.Running && usesExpiredCertificate(x.node.Node):
 		// With an expired certificate, the kubelet cannot report that its pods have ended, so the drain would not finish.
 		const text = "the drain needs valid credentials, so first run ckpt verify without your change, and follow its advice until the node is Ready"
 		return []Action{{Kind: Manual, Text: text, when: reviving, effect: renewClientCredentials}}, x.node.Planned
@@ -116,6 +116,13 @@ func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 	// A copy of the node's files does not show whether the kubelet runs. It may, unless its simulated start fails.
 	mayRun := x.node.lacksLiveEvidence() && x.node.Start.Error == ""
 	return nil, mayRun
+}
+
+// usesExpiredCertificate reports whether a running kubelet authenticates with an expired certificate. A kubelet that rotates its
+// certificate needs the one within the kubeconfig only at its start.
+func usesExpiredCertificate(n *node.Snapshot) bool {
+	c := n.Credentials
+	return !c.Expiry.IsZero() || (c.HasExpired() && !n.InstalledSettings().RotatesClientCertificate())
 }
 
 // onlyNeedsQuickCures reports whether swap or the credentials stop the kubelet, and nothing else is wrong.

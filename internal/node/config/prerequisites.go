@@ -3,6 +3,15 @@ package config
 // FailSwapOnField is the setting that keeps the kubelet from starting on a node with swap.
 const FailSwapOnField = "failSwapOn"
 
+// PrerequisiteFields are the settings that the functions in this file read.
+var PrerequisiteFields = []string{FailSwapOnField, clientCAFile, "rotateCertificates", "serverTLSBootstrap", "tlsCertFile",
+	"tlsPrivateKeyFile", "enableServer"}
+
+// Text returns the value of a field that has a single value, which may be its default. isSet is true if a file or a flag sets the field.
+func (e Effective) Text(field string) (value string, isSet bool) {
+	return e.setting(field).text(), e.lookUp(field) != nil
+}
+
 // RefusesSwap reports whether the kubelet exits if the node has swap.
 func (e Effective) RefusesSwap() bool { return isSet(e.setting(FailSwapOnField)) }
 

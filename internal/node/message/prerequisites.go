@@ -55,7 +55,7 @@ var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stop
 	Codes: codes(finding.UserNamespaceRange),
 }, {
 	ID:    "user-namespace-no-range",
-	Texts: []Text{"error retrieving additional uids", "error retrieving additional gids"},
+	Texts: []Text{"error retrieving additional {} for user"},
 	Says:  "it gets no user IDs",
 	Cause: "likely /etc/subuid or /etc/subgid lacks the user kubelet",
 	Codes: codes(finding.UserNamespaceRange),
