@@ -1,6 +1,7 @@
 package command
 
 import (
+	"encoding/json"
 	"os"
 	"regexp"
 	"strings"
@@ -74,12 +75,20 @@ func wantRefusalFor(t *testing.T, fault, args string) {
 func TestFixWithSomeFlagsBesideAPrerequisite(t *testing.T) {
 	const someFlags = "--allow-loss --kubelet-flags=--max-pods=90"
 	allowSwap := withKubeletFlag("--fail-swap-on=false")
+	copyConfig := func(n *fakenode.Node) {
+		text, err := json.Marshal(n.Config)
+		if err != nil {
+			n.T.Fatal(err)
+		}
+		n.Others["etc/other.yaml"] = string(text)
+	}
 	for title, c := range map[string]struct {
 		changes     []nodeChange
 		args, fault string
 	}{
 		"a flag allows swap":              {[]nodeChange{turnSwapOn, allowSwap}, someFlags, ""},
 		"that flag overrides the file":    {[]nodeChange{turnSwapOn, allowSwap, withSetting("failSwapOn", true)}, someFlags, ""},
+		"another file omits the field":    {[]nodeChange{turnSwapOn, copyConfig, allowSwap}, "--allow-loss --kubelet-flags=--config=/etc/other.yaml", ""},
 		"a given flag refuses swap":       {[]nodeChange{turnSwapOn, allowSwap}, "--allow-loss --kubelet-flags=--fail-swap-on=true", "swap is on"},
 		"a given flag allows swap":        {[]nodeChange{turnSwapOn}, "--allow-loss --kubelet-flags=--fail-swap-on=false", ""},
 		"a flag replaces a bad pair":      {[]nodeChange{withNodeFile(selfSignedCert, ""), withKubeletFlag("--rotate-server-certificates")}, someFlags, ""},
@@ -98,6 +107,10 @@ func TestFixWithSomeFlagsBesideAPrerequisite(t *testing.T) {
 			wantVerbs(t, "stop")
 		})
 	}
+
+	// A flag that repeats the node's own setting is no change to ask about.
+	joinedServiceNode(t, "active running", turnSwapOn, withKubeletFlag("--max-pods=100"))
+	says(t, "fix --yes --allow-loss --root host --kubelet-flags=--fail-swap-on=true", exitBad, "ckpt verify --root host, and follow")
 }
 
 func TestFixPointsToTheCure(t *testing.T) {
