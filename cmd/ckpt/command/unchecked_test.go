@@ -26,7 +26,7 @@ func TestAnswerSaysWhatWasNotSimulated(t *testing.T) {
 		{"--set kubeReserved.ephemeral-storage=1Gi", exitUndecided, "kubectl describe node node-07"},
 		{"--set cgroupDriver=other --only cpu", exitGood, "the value of cgroupDriver was not checked"},
 		{"--set cgroupDriver=other --set cpuManagerPolicy=none", exitBad, "does not simulate cgroupDriver"},
-		{"--set failSwapOn=false -o jsonl", exitUndecided, `"uncheckedSettings":["failSwapOn"]`},
+		{"--set failSwapOn=true -o jsonl", exitUndecided, `"uncheckedSettings":["failSwapOn"]`},
 		{"-o jsonl", exitGood, `"SysctlForbidden"`},
 	}) {
 		code, out, errs := run(0, nil, append([]string{"verify", "--root", root}, strings.Fields(c.args)...)...)
