@@ -43,10 +43,8 @@ func ReadCDISpec(blob []byte) (ids []string, err error) {
 			Name string `json:"name"`
 		} `json:"devices"`
 	}
-	// Check the size first, because YAML aliases can expand enormously. Every CDI file is parsed as YAML, but ExpandedSize treats
-	// a file that starts with "{" as JSON, and then ignores its aliases. An empty YAML comment in front prevents that.
-	asYAML := append([]byte("#\n"), blob...)
-	if _, err := yamldoc.ExpandedSize(asYAML); err != nil {
+	// Check the size first, because YAML aliases can expand enormously. Every CDI file is parsed as YAML.
+	if _, err := yamldoc.ExpandedYAMLSize(blob); err != nil {
 		return nil, err
 	}
 	if err := yaml.Unmarshal(blob, &spec); err != nil {

@@ -40,7 +40,7 @@ func ToJSON(text []byte) ([]byte, error) {
 
 // YAMLToJSON is like [ToJSON], but parses text as YAML even if it starts with "{".
 func YAMLToJSON(text []byte) ([]byte, error) {
-	if _, err := expandedYAMLSize(text); err != nil {
+	if _, err := ExpandedYAMLSize(text); err != nil {
 		return nil, err
 	}
 	return yaml.YAMLToJSON(text)
@@ -51,10 +51,11 @@ func ExpandedSize(text []byte) (int, error) {
 	if IsJSON(text) {
 		return len(text), nil
 	}
-	return expandedYAMLSize(text)
+	return ExpandedYAMLSize(text)
 }
 
-func expandedYAMLSize(text []byte) (int, error) {
+// ExpandedYAMLSize is like [ExpandedSize], but takes text for YAML even if it starts with "{".
+func ExpandedYAMLSize(text []byte) (int, error) {
 	var root node
 	if !mayHaveAliases(text) || yaml2.Unmarshal(text, &root) != nil {
 		return len(text), nil
