@@ -23,7 +23,7 @@ type credentialReader struct {
 	found                      node.Credentials
 }
 
-// readCredentials checks the files of a kubelet that is launched in this way. clientCA is the path of its client CA file, or "".
+// readCredentials checks the files that the kubelet's flags name. clientCA is the path of the client CA file, or "".
 func readCredentials(files nodeFiles, launch node.Layout, clientCA string) node.Credentials {
 	args := launch.Args.Strings()
 	c := credentialReader{files: files}
@@ -48,7 +48,7 @@ func (c *credentialReader) hasJoined() bool {
 	return c.files.isDir(path.Dir(c.kubeconfig)) && c.files.isDir(c.dir)
 }
 
-// checkClient checks the kubeconfig and the client certificate. A kubelet that can bootstrap replaces both if they are unusable.
+// checkClient checks the kubeconfig and the client certificate. A kubelet that can bootstrap writes a new kubeconfig if it needs one.
 func (c *credentialReader) checkClient() {
 	_, err := c.files.stat(c.bootstrap)
 	canBootstrap := c.bootstrap != "" && !input.IsAbsent(err)
@@ -93,13 +93,13 @@ func (c *credentialReader) checkClientCertificate(isNeeded bool) {
 	}
 }
 
-// refusesAsExpired reports whether the kubelet refuses a client certificate with this expiry, which is zero if it is unknown. Without
-// --bootstrap-kubeconfig, the kubelet does not check the date.
+// refusesAsExpired reports whether the kubelet refuses a client certificate with this expiry. The kubelet checks the date only with
+// --bootstrap-kubeconfig. A zero expiry is unknown.
 func (c *credentialReader) refusesAsExpired(expiry time.Time) bool {
 	return c.bootstrap != "" && !expiry.IsZero() && time.Now().After(expiry)
 }
 
-// checkClientCA reports a missing file only on a node of kubeadm. A vendor's kubelet may see the file where ckpt does not.
+// checkClientCA reports a missing file only on a kubeadm node. A vendor's kubelet may see the file where ckpt does not.
 func (c *credentialReader) checkClientCA(file string, usesKubeadm bool) {
 	if !secret.IsAbsolutePath(file) || !c.hasJoined() {
 		return

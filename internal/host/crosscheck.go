@@ -213,7 +213,7 @@ func (ch crossChecker) checkMovedDir() {
 	guaranteedPods := ch.snap.Running.Pods // the pods of the other QoS classes are in Running.Shared
 	switch {
 	case ch.hasDirOfRunningPod(ch.snap.Dir): // nothing has moved
-	case ch.cannotSeePodDirs():
+	case ch.cannotSeePodDirs(): // the directories may well be there
 	case ch.hasDirOfRunningPod(node.StateDir):
 		ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Config, Next: "set --root-dir back to " + node.StateDir,
 			Err: fmt.Errorf("--root-dir is %s, but the directories of the running pods are in %s", ch.snap.Dir, node.StateDir)})

@@ -11,8 +11,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// readIDRange returns the range of IDs that getsubids gives the kubelet, or the files for which the kubelet refuses that answer. Both
-// results are nil if the kubelet uses its default range, or if ckpt cannot tell what getsubids prints.
+// readIDRange returns the range of IDs that getsubids gives the kubelet. If /etc/subuid and /etc/subgid do not agree on one range, it
+// returns the bad files instead. Both results are nil if the kubelet uses its default range, or if ckpt cannot tell what getsubids prints.
 func readIDRange(files nodeFiles) (ids *config.IDRange, bad []node.BadFile) {
 	if !launch.IsInstalled(launchHost{files: files}, "getsubids") {
 		return nil, nil
@@ -22,7 +22,6 @@ func readIDRange(files nodeFiles) (ids *config.IDRange, bad []node.BadFile) {
 	if owners == nil || mayUseDirectoryService(files) {
 		return nil, nil
 	}
-	var single []config.IDRange
 	for _, file := range []string{"/etc/subuid", "/etc/subgid"} {
 		content, err := files.readFile(file)
 		ranges, parses := rangesOf(owners, string(content))
@@ -33,16 +32,16 @@ func readIDRange(files nodeFiles) (ids *config.IDRange, bad []node.BadFile) {
 			bad = append(bad, node.BadFile{Role: node.SubordinateIDsRole, Path: file, Fault: node.NoRange})
 		case len(ranges) > 1:
 			bad = append(bad, node.BadFile{Role: node.SubordinateIDsRole, Path: file, Fault: node.SeveralRanges})
-		case single != nil && ranges[0] != single[0]:
+		case ids != nil && ranges[0] != *ids:
 			bad = append(bad, node.BadFile{Role: node.SubordinateIDsRole, Path: file, Fault: node.OtherRange})
 		default:
-			single = ranges
+			ids = &ranges[0]
 		}
 	}
 	if bad != nil {
 		return nil, bad
 	}
-	return &single[0], nil
+	return ids, nil
 }
 
 // namesOfKubeletUser returns the name and the numeric ID of the user kubelet, or nil if /etc/passwd lacks that user.
@@ -73,7 +72,7 @@ func mayUseDirectoryService(files nodeFiles) bool {
 }
 
 // rangesOf returns the ranges of the owners in the content of /etc/subuid or /etc/subgid. parses is false if one of their lines is not
-// valid, because versions of getsubids read such a line differently.
+// valid.
 func rangesOf(owners []string, content string) (ranges []config.IDRange, parses bool) {
 	for line := range strings.SplitSeq(content, "\n") {
 		owner, numbers, _ := strings.Cut(line, ":")

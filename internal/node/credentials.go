@@ -30,7 +30,7 @@ func (c Credentials) BadFile(role FileRole) BadFile {
 	return BadFile{}
 }
 
-// HasExpired reports whether the client certificate has expired, be it in Dir or within the kubeconfig.
+// HasExpired reports whether the client certificate in Dir, or the one within the kubeconfig, has expired.
 func (c Credentials) HasExpired() bool {
 	return c.Faults[ClientCertificate] == FileExpired || c.BadFile(KubeconfigRole).Fault == FileExpired
 }

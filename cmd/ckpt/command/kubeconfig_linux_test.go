@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
-// Unless a case says otherwise, a real kubelet 1.34.3 has confirmed the verdicts in this file.
+// Unless a case says otherwise, a real kubelet 1.34.3 has confirmed the verdicts in TestKubeconfig and TestClientCA.
 
 const (
 	clientCA     = "etc/kubernetes/pki/ca.crt"
@@ -220,7 +220,7 @@ func TestNoteOnAFailedJoin(t *testing.T) {
 	noLogs := func(n *fakenode.Node) { clear(n.Pods) }
 	noContainers := func(n *fakenode.Node) {
 		maps.DeleteFunc(n.Others, func(name, _ string) bool {
-			return strings.HasPrefix(name, "run/containerd") || strings.Contains(name, "kubepods") || strings.HasPrefix(name, "var/log/pods")
+			return strings.HasPrefix(name, "run/containerd") || strings.Contains(name, "kubepods")
 		})
 	}
 	noState := func(n *fakenode.Node) { clear(n.Files) }

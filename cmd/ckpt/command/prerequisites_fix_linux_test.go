@@ -97,7 +97,7 @@ func TestFixWithSomeFlagsBesideAPrerequisite(t *testing.T) {
 		"a given flag replaces that CA":   {[]nodeChange{trustClientCA, emptyClientCA}, "--allow-loss --kubelet-flags=--client-ca-file=/etc/new.crt", ""},
 	} {
 		t.Run(title, func(t *testing.T) {
-			// The given flags then lack a setting that ckpt simulates, so they describe a change.
+			// The given flags lack --max-pods=100, so they always describe a change.
 			joinedServiceNode(t, "active running", append(c.changes, withKubeletFlag("--max-pods=100"))...)
 			if c.fault != "" {
 				wantRefusalFor(t, c.fault, c.args)

@@ -200,7 +200,7 @@ func TestPlannedChangeBesideAnUnmetPrerequisite(t *testing.T) {
 	saysInOrder(t, expired, "expired on", askAgain, "kubectl drain")
 	saysNot(t, expired, kubeadmsGuide)
 	saysInOrder(t, verify(policyOff, true, embedExpired, withSetting("rotateCertificates", false)), "expired on", askAgain, "kubectl drain")
-	// With rotation, it no longer uses the certificate within the kubeconfig.
+	// With rotation, a running kubelet does not use the certificate within the kubeconfig.
 	saysInOrder(t, verify(policyOff, true, embedExpired), "expired on", "kubectl drain", stopGuide, "ckpt fix", "kubectl uncordon", finishGuide)
 	saysNot(t, verify("", true, expireClient, withIDRange(defaultIDs, 110*defaultIDs), withRecordAt(lastBlock)), "kubectl drain")
 }

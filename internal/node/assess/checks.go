@@ -49,9 +49,10 @@ func (ch checker) knowsSettings() bool {
 	return ch.Node.FilesOnlyGap() == nil && !ch.settings().Unreadable
 }
 
-// prerequisiteSettings returns the settings that decide on swap and the credentials. The flags that a user gives may be only some of
-// the kubelet's, so with --kubelet-flags, each setting that the user leaves out keeps the node's own value. changes are the others,
-// as FIELD=VALUE.
+// prerequisiteSettings returns the settings by which swap and the credentials are judged.
+//
+// The value of --kubelet-flags may be only some of the kubelet's flags. So the result is then the node's own settings, with the changes
+// that the user has made explicitly. Each change is FIELD=VALUE.
 func (ch checker) prerequisiteSettings() (settings config.Effective, changes []string) {
 	n := ch.Node
 	if ch.Flags.Kubelet == nil || n.Overridden == nil {
@@ -62,8 +63,12 @@ func (ch checker) prerequisiteSettings() (settings config.Effective, changes []s
 		value, isSet := ch.settings().Text(field)
 		ownValue, _ := ownSettings.Text(field)
 		isFromUser := !own.HasFile(n.Source.Place(field).File)
-		if isSet && isFromUser && value != ownValue && own.Change(field+"="+value, nil) == nil {
-			changes = append(changes, field+"="+value)
+		if !isSet || !isFromUser || value == ownValue {
+			continue
+		}
+		change := field + "=" + value
+		if err := own.Change(change, nil /* releases */); err == nil {
+			changes = append(changes, change)
 		}
 	}
 	return n.AsInstalled(own.Config()), changes

@@ -121,8 +121,8 @@ func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 // usesExpiredCertificate reports whether a running kubelet authenticates with an expired certificate. A kubelet that rotates its
 // certificate needs the one within the kubeconfig only at its start.
 func usesExpiredCertificate(n *node.Snapshot) bool {
-	c := n.Credentials
-	return !c.Expiry.IsZero() || (c.HasExpired() && !n.InstalledSettings().RotatesClientCertificate())
+	isEmbeddedExpired := n.Credentials.BadFile(node.KubeconfigRole).Fault == node.FileExpired
+	return !n.Credentials.Expiry.IsZero() || (isEmbeddedExpired && !n.InstalledSettings().RotatesClientCertificate())
 }
 
 // onlyNeedsQuickCures reports whether swap or the credentials stop the kubelet, and nothing else is wrong.

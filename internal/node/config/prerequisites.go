@@ -3,7 +3,7 @@ package config
 // FailSwapOnField is the setting that keeps the kubelet from starting on a node with swap.
 const FailSwapOnField = "failSwapOn"
 
-// PrerequisiteFields are the settings that the functions in this file read.
+// PrerequisiteFields are the settings that decide whether swap or a bad credential stops the kubelet.
 var PrerequisiteFields = []string{FailSwapOnField, clientCAFile, "rotateCertificates", "serverTLSBootstrap", "tlsCertFile",
 	"tlsPrivateKeyFile", "enableServer"}
 
