@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -20,24 +21,25 @@ type credentialReader struct {
 	files nodeFiles
 	// dir, kubeconfig and bootstrap are --cert-dir, --kubeconfig and --bootstrap-kubeconfig.
 	dir, kubeconfig, bootstrap string
+	usesKubeadm                bool
 	found                      node.Credentials
 }
 
 // readCredentials checks the files that the kubelet's flags name. clientCA is the path of the client CA file, or "".
 func readCredentials(files nodeFiles, launch node.Layout, clientCA string) node.Credentials {
 	args := launch.Args.Strings()
-	c := credentialReader{files: files}
+	c := credentialReader{files: files, usesKubeadm: launch.UsesKubeadm()}
 	dir, _ := config.LastValue(args, "cert-dir")
 	c.dir = cmp.Or(dir, node.DefaultCertDir)
 	c.kubeconfig, _ = config.LastValue(args, "kubeconfig")
 	c.bootstrap, _ = config.LastValue(args, "bootstrap-kubeconfig")
+	c.checkClientCA(clientCA)
 	isRelative := func(file string) bool { return file != "" && !path.IsAbs(file) }
 	if slices.ContainsFunc([]string{c.dir, c.kubeconfig, c.bootstrap}, isRelative) { // such a path depends on the working directory
-		return node.Credentials{}
+		return c.found
 	}
 	if c.kubeconfig != "" { // a standalone kubelet has no client, and joins no cluster
 		c.checkClient()
-		c.checkClientCA(clientCA, launch.UsesKubeadm())
 	}
 	c.checkServingPairs()
 	return c.found
@@ -45,7 +47,17 @@ func readCredentials(files nodeFiles, launch node.Layout, clientCA string) node.
 
 // hasJoined reports whether the node has the directories that it gets when it joins a cluster.
 func (c *credentialReader) hasJoined() bool {
-	return c.files.isDir(path.Dir(c.kubeconfig)) && c.files.isDir(c.dir)
+	return path.IsAbs(c.kubeconfig) && c.files.isDir(path.Dir(c.kubeconfig)) && c.files.isDir(c.dir)
+}
+
+// isMissing reports whether the kubelet will not find a file. A vendor's kubelet may see a directory that ckpt does not, so a
+// missing directory counts only on a node that has joined with kubeadm.
+func (c *credentialReader) isMissing(file string) bool {
+	if !path.IsAbs(file) {
+		return false
+	}
+	_, err := c.files.stat(file)
+	return input.IsAbsent(err) && (c.files.isDir(path.Dir(file)) || (c.usesKubeadm && c.hasJoined()))
 }
 
 // checkClient checks the kubeconfig and the client certificate. A kubelet that can bootstrap writes a new kubeconfig if it needs one.
@@ -53,6 +65,8 @@ func (c *credentialReader) checkClient() {
 	_, err := c.files.stat(c.bootstrap)
 	canBootstrap := c.bootstrap != "" && !input.IsAbsent(err)
 	content, err := c.files.readFile(c.kubeconfig)
+	isInKubeconfig := bytes.Contains(content, []byte(c.pathOf(node.ClientCertificate)))
+	c.checkClientCertificate(isInKubeconfig && !canBootstrap)
 	switch {
 	case canBootstrap:
 	case input.IsAbsent(err) && c.hasJoined():
@@ -60,21 +74,23 @@ func (c *credentialReader) checkClient() {
 	case err == nil:
 		c.checkKubeconfig(content)
 	}
-	isInKubeconfig := bytes.Contains(content, []byte(path.Join(c.dir, string(node.ClientCertificate))))
-	c.checkClientCertificate(isInKubeconfig && !canBootstrap)
 }
 
+// checkKubeconfig checks the content of the kubeconfig, and whether the files that it names exist.
 func (c *credentialReader) checkKubeconfig(content []byte) {
-	bad := node.BadFile{Role: node.KubeconfigRole, Path: secret.Path(c.kubeconfig)}
-	switch isDamaged, expiry := examineKubeconfig(content); {
-	case isDamaged:
-		bad.Fault = node.FileDamaged
-	case c.refusesAsExpired(expiry):
-		bad.Fault, bad.Expiry = node.FileExpired, expiry
-	default:
-		return
+	facts := examineKubeconfig(content, c.bootstrap != "")
+	switch {
+	case facts.isDamaged:
+		c.addBadFile(node.BadFile{Role: node.KubeconfigRole, Path: c.kubeconfig, Fault: node.FileDamaged})
+	case c.refusesAsExpired(facts.expiry):
+		c.addBadFile(node.BadFile{Role: node.KubeconfigRole, Path: c.kubeconfig, Fault: node.FileExpired, Expiry: facts.expiry})
 	}
-	c.found.BadFiles = append(c.found.BadFiles, bad)
+	for _, file := range facts.files {
+		hasOwnFault := path.Clean(file) == c.pathOf(node.ClientCertificate) && c.found.Faults[node.ClientCertificate] != ""
+		if c.isMissing(file) && !hasOwnFault {
+			c.addBadFile(node.BadFile{Role: node.InKubeconfigRole, Path: file, Fault: node.FileMissing})
+		}
+	}
 }
 
 // checkClientCertificate checks the certificate that the kubelet rotates. isNeeded is set if the kubelet has no other credentials.
@@ -99,22 +115,18 @@ func (c *credentialReader) refusesAsExpired(expiry time.Time) bool {
 	return c.bootstrap != "" && !expiry.IsZero() && time.Now().After(expiry)
 }
 
-// checkClientCA reports a missing file only on a kubeadm node. A vendor's kubelet may see the file where ckpt does not.
-func (c *credentialReader) checkClientCA(file string, usesKubeadm bool) {
-	if !secret.IsAbsolutePath(file) || !c.hasJoined() {
+// checkClientCA checks the client CA file, which even a standalone kubelet loads.
+func (c *credentialReader) checkClientCA(file string) {
+	if !secret.IsAbsolutePath(file) {
 		return
 	}
-	bad := node.BadFile{Role: node.ClientCARole, Path: file}
 	content, err := c.files.readFile(file)
 	switch block, _ := pem.Decode(content); {
-	case input.IsAbsent(err) && usesKubeadm:
-		bad.Fault = node.FileMissing
 	case err == nil && block == nil:
-		bad.Fault = node.FileDamaged
-	default:
-		return
+		c.addBadFile(node.BadFile{Role: node.ClientCARole, Path: file, Fault: node.FileDamaged})
+	case c.isMissing(file):
+		c.addBadFile(node.BadFile{Role: node.ClientCARole, Path: file, Fault: node.FileMissing})
 	}
-	c.found.BadFiles = append(c.found.BadFiles, bad)
 }
 
 // checkServingPairs checks both certificates that the kubelet can use for its HTTPS API.
@@ -137,7 +149,17 @@ func (c *credentialReader) checkServingPairs() {
 }
 
 func (c *credentialReader) read(file node.CredentialFile) ([]byte, error) {
-	return c.files.readFile(path.Join(c.dir, string(file)))
+	return c.files.readFile(c.pathOf(file))
+}
+
+func (c *credentialReader) pathOf(file node.CredentialFile) string {
+	return path.Join(c.dir, string(file))
+}
+
+// addBadFile records a file only once, because a certificate and its key can share a file.
+func (c *credentialReader) addBadFile(bad node.BadFile) {
+	bad.Path = secret.Path(bad.Path)
+	c.found.BadFiles = collections.AppendUnique(c.found.BadFiles, bad)
 }
 
 // addFault records a bad file in --cert-dir. The fields stay zero until then, so that the archive of a healthy node omits them.

@@ -18,6 +18,7 @@ type FileRole string
 const (
 	KubeconfigRole     FileRole = "kubeconfig"
 	ClientCARole       FileRole = "client-ca"
+	InKubeconfigRole   FileRole = "in-kubeconfig"   // an authority, certificate or key that the kubeconfig names
 	SubordinateIDsRole FileRole = "subordinate-ids" // /etc/subuid or /etc/subgid
 )
 

@@ -65,7 +65,7 @@ func joinCluster(n *fakenode.Node) {
 	maps.Copy(n.Others, others)
 	certificate, key := newKeyPair(n.T, time.Now().Add(time.Hour))
 	n.Others[selfSignedCert], n.Others[selfSignedKey], n.Others[clientPair] = certificate, key, certificate+key
-	n.Others[ownKubeconfig] = kubeconfigWith("client-certificate: /" + clientPair + ", token: swordfish")
+	n.Others[ownKubeconfig] = kubeconfigWith(pairInFiles(clientPair, clientPair) + ", token: swordfish")
 	n.Others["etc/kubernetes/pki/"], n.Others["proc/swaps"] = "", noSwap
 	n.Config["rotateCertificates"] = true
 }
@@ -208,12 +208,12 @@ func TestPlannedChangeBesideAnUnmetPrerequisite(t *testing.T) {
 func TestClientCredentials(t *testing.T) {
 	damage, canBootstrap, noRotation := withNodeFile(clientPair, ""), withNodeFile(bootstrapFile, "{}"), withSetting("rotateCertificates", false)
 	noBootstrapFlag := withKubeletFlag("--bootstrap-kubeconfig=")
-	otherCertificate := withNodeFile(ownKubeconfig, kubeconfigWith("client-certificate-data: LS0t"))
+	otherCertificate := embedCertificate(time.Now().Add(time.Hour))
 	isDamaged := "/" + clientPair + " is damaged"
 	moveDirectory := func(n *fakenode.Node) {
 		withKubeletFlag("--cert-dir=/data/certs/")(n)
-		n.Others[ownKubeconfig] = kubeconfigWith("client-certificate: /data/certs/kubelet-client-current.pem")
-		n.Others["data/certs/kubelet-client-current.pem"] = ""
+		const moved = "data/certs/kubelet-client-current.pem"
+		n.Others[ownKubeconfig], n.Others[moved] = kubeconfigWith(pairInFiles(moved, moved)), ""
 	}
 	useMLDSA := func(n *fakenode.Node) {
 		signer, err := mldsa.GenerateKey(mldsa.MLDSA44())

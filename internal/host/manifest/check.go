@@ -39,7 +39,7 @@ func (f Facts) Check() error {
 	}
 	for _, bad := range f.Credentials.BadFiles {
 		err = cmp.Or(err,
-			checkOneOf("badFiles", bad.Role, node.KubeconfigRole, node.ClientCARole),
+			checkOneOf("badFiles", bad.Role, node.KubeconfigRole, node.InKubeconfigRole, node.ClientCARole),
 			checkOneOf("badFiles", bad.Fault, node.FileDamaged, node.FileMissing, node.FileExpired))
 	}
 	for _, bad := range f.UserNamespaces.BadFiles {

@@ -9,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // credentialCheck is for a kubelet that exits because it cannot use its kubeconfig, its client CA file, or a certificate that it manages.
@@ -23,6 +24,7 @@ const (
 	expiredClient     problem.Cause = "expired-client"
 	missingKubeconfig problem.Cause = "missing-kubeconfig"
 	damagedKubeconfig problem.Cause = "damaged-kubeconfig"
+	missingNamedFile  problem.Cause = "missing-named-file"
 )
 
 var credentialHeadlines = map[problem.Cause]string{
@@ -33,6 +35,7 @@ var credentialHeadlines = map[problem.Cause]string{
 	expiredClient:     "the client certificate has expired",
 	missingKubeconfig: "the kubeconfig is missing",
 	damagedKubeconfig: "the kubeconfig is damaged",
+	missingNamedFile:  "the kubeconfig names a missing file",
 }
 
 func credentialProblem(cause problem.Cause, file, message string) problem.Problem {
@@ -49,7 +52,7 @@ func (ch credentialCheck) find() []problem.Problem {
 	if ch.asksAbout("cert-dir", "kubeconfig", "bootstrap-kubeconfig") {
 		return ch.clientCAProblems(settings)
 	}
-	return slices.Concat(ch.clientCAProblems(settings), ch.servingProblems(settings), ch.clientProblems(settings))
+	return slices.Concat(ch.clientCAProblems(settings), ch.servingProblems(settings), ch.namedFileProblems(settings), ch.clientProblems(settings))
 }
 
 func (ch credentialCheck) clientCAProblems(settings config.Effective) []problem.Problem {
@@ -81,6 +84,28 @@ func (ch credentialCheck) servingProblems(settings config.Effective) (found []pr
 	return found
 }
 
+// namedFileProblems returns one problem for all missing files that the kubeconfig names, because one step solves it.
+func (ch credentialCheck) namedFileProblems(settings config.Effective) []problem.Problem {
+	files := ch.missingNamedFiles(settings)
+	if len(files) == 0 {
+		return nil
+	}
+	message := words.And(files...) + words.Plural(len(files), " is missing", " are missing")
+	return []problem.Problem{credentialProblem(missingNamedFile, files[0], message)}
+}
+
+// missingNamedFiles leaves out the client CA file, which has its own problem.
+func (ch credentialCheck) missingNamedFiles(settings config.Effective) (files []string) {
+	clientCA := ch.clientCAProblems(settings)
+	for _, bad := range ch.Node.Credentials.BadFiles {
+		isClientCA := len(clientCA) > 0 && bad.Path == clientCA[0].Finding.Path
+		if bad.Role == node.InKubeconfigRole && !isClientCA {
+			files = append(files, bad.Path)
+		}
+	}
+	return files
+}
+
 // clientProblems returns the problems of the client certificate and the kubeconfig. One step solves them all.
 func (ch credentialCheck) clientProblems(settings config.Effective) (found []problem.Problem) {
 	c := ch.Node.Credentials
@@ -99,7 +124,8 @@ func (ch credentialCheck) clientProblems(settings config.Effective) (found []pro
 	case bad.Fault == node.FileExpired:
 		found = append(found, credentialProblem(expiredClient, bad.Path, "the certificate in "+bad.Path+expiredOn(bad.Expiry)))
 	case bad.Fault != "":
-		found = append(found, credentialProblem(damagedKubeconfig, bad.Path, bad.Path+" is empty, is not valid YAML, or has no current-context"))
+		const why = " does not parse, or its current-context lacks a valid cluster or usable credentials"
+		found = append(found, credentialProblem(damagedKubeconfig, bad.Path, bad.Path+why))
 	}
 	return found
 }
@@ -120,6 +146,8 @@ func (ch credentialCheck) candidates(p problem.Problem) []candidate {
 	switch p.Cause {
 	case badClientCA:
 		return []candidate{changing(ch.restoringClientCA(p.Finding.Path))}
+	case missingNamedFile:
+		return []candidate{changing(ch.restoringNamedFiles())}
 	case badSelfSignedPair:
 		return []candidate{changing(ch.replacingSelfSignedPair())}
 	case badRequestedPair:

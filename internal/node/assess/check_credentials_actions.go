@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -12,11 +13,10 @@ import (
 
 // renewingClient returns the action that replaces the kubeconfig and the client certificate.
 func (ch credentialCheck) renewingClient() Action {
-	n := ch.Node
-	a := Action{Kind: Manual, guideRestartsKubelet: true, effect: renewClientCredentials}
+	a := Action{Kind: Manual, guideRestartsKubelet: true, effect: renewClientCredentials, note: noteOnFailedJoin(ch.Node)}
 	a.Text = `get new credentials for the kubelet. With kubeadm, follow the section "Kubelet client certificate rotation fails" ` +
 		"in kubeadm's troubleshooting guide"
-	if !n.Credentials.HasExpired() { // a backup would have expired too
+	if !ch.Node.Credentials.HasExpired() { // a backup would have expired too
 		var files []string
 		settings, _ := ch.prerequisiteSettings()
 		for _, p := range ch.clientProblems(settings) {
@@ -24,17 +24,22 @@ func (ch credentialCheck) renewingClient() Action {
 		}
 		a.Text = "put " + words.And(files...) + " back from a backup, or " + a.Text
 	}
-	if !n.HadPods && !n.Running.HasRunningPods() && !hasAssignments(n) {
-		a.note = "this node seems never to have had a pod. If it has failed to join its cluster, skip these steps, " +
-			"correct the cause of that failure, and join again"
-	}
 	return a
+}
+
+// noteOnFailedJoin returns "" for a node that has had a pod.
+func noteOnFailedJoin(n *node.Snapshot) string {
+	if n.HadPods || n.Running.HasRunningPods() || hasAssignments(n) {
+		return ""
+	}
+	return "this node seems never to have had a pod. If it has failed to join its cluster, skip these steps, " +
+		"correct the cause of that failure, and join again"
 }
 
 // renewClientCredentials changes the snapshot n as if the kubeconfig and the client certificate were in order.
 func renewClientCredentials(n *node.Snapshot) {
 	n.Credentials.MissingKubeconfig = ""
-	forgetBadCredential(n, node.KubeconfigRole)
+	forgetBadFiles(n, n.Credentials.BadFile(node.KubeconfigRole).Path)
 	forgetCredentialFaults(n, node.ClientCertificate)
 }
 
@@ -54,7 +59,15 @@ func withGuideSplit(actions []Action) []Action {
 
 func (ch credentialCheck) restoringClientCA(file string) Action {
 	return Action{Kind: Manual, Text: "put " + file + " back from a backup, or copy it from another node of the cluster",
-		preparesEdits: true, effect: func(n *node.Snapshot) { forgetBadCredential(n, node.ClientCARole) }}
+		preparesEdits: true, effect: func(n *node.Snapshot) { forgetBadFiles(n, file) }, note: noteOnFailedJoin(ch.Node)}
+}
+
+// restoringNamedFiles returns the action for all missing files that the kubeconfig names.
+func (ch credentialCheck) restoringNamedFiles() Action {
+	settings, _ := ch.prerequisiteSettings()
+	files := ch.missingNamedFiles(settings)
+	return Action{Kind: Manual, Text: "put " + words.And(files...) + " back from a backup, or correct " + cmp.Or(ch.Node.Kubeconfig, "the kubeconfig"),
+		preparesEdits: true, effect: func(n *node.Snapshot) { forgetBadFiles(n, files...) }}
 }
 
 // replacingSelfSignedPair has a command only for the default --cert-dir. Elsewhere, a CA may have signed the pair, as on MicroK8s, and
@@ -91,7 +104,7 @@ func forgetCredentialFaults(n *node.Snapshot, files ...node.CredentialFile) {
 	}
 }
 
-// forgetBadCredential changes the snapshot n as if the file with this role were in order.
-func forgetBadCredential(n *node.Snapshot, role node.FileRole) {
-	n.Credentials.BadFiles = filter(n.Credentials.BadFiles, func(bad node.BadFile) bool { return bad.Role != role })
+// forgetBadFiles changes the snapshot n as if the files at these paths were in order.
+func forgetBadFiles(n *node.Snapshot, paths ...string) {
+	n.Credentials.BadFiles = filter(n.Credentials.BadFiles, func(bad node.BadFile) bool { return !slices.Contains(paths, bad.Path) })
 }
