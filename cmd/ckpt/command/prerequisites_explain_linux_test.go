@@ -1,6 +1,7 @@
 package command
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -72,13 +73,81 @@ func TestExplainPrerequisiteErrors(t *testing.T) {
 
 func TestExplainPrerequisiteErrorsOfOtherPrograms(t *testing.T) {
 	for program, text := range map[string]string{
-		"Multus":         `failed to initialize the certificate manager: could not convert data from "/etc/cni/certs/client.pem" into cert/key pair`,
-		"the API server": `"command failed" err="unable to load client CA file: open /etc/kubernetes/pki/ca.crt: no such file or directory"`,
-		"a controller":   "unable to load kubeconfig: invalid configuration: no configuration has been provided",
+		"Multus":             `failed to initialize the certificate manager: could not convert data from "/etc/cni/certs/client.pem" into cert/key pair`,
+		"the API server":     `"command failed" err="unable to load client CA file: open /etc/kubernetes/pki/ca.crt: no such file or directory"`,
+		"a newer API server": `"command failed" err="missing content for CA bundle \"client-ca-bundle::/etc/kubernetes/pki/ca.crt\""`,
+		"a controller":       "unable to load kubeconfig: invalid configuration: no configuration has been provided",
 	} {
 		code, said := runWithInput("E0109 10:00:00.000000 1 main.go:80] "+text+"\n", "explain", "-", "--root", t.TempDir())
 		if code != exitUndecided || strings.Contains(said, "did not start") {
 			t.Errorf("the error of %s: exit code %d, want 3 and no failed kubelet:\n%s", program, code, said)
+		}
+	}
+}
+
+// Real kubelets 1.35.4 and 1.37.2 have printed these errors.
+func TestExplainKubeconfigAndClientCA(t *testing.T) {
+	const (
+		noKey        = "unable to read client-key /etc/platform/a.pem for me due to open /etc/platform/a.pem: no such file or directory"
+		isDamaged    = "its kubeconfig is damaged or unreadable"
+		keyIsGone    = "did not start: /etc/platform/a.pem is missing."
+		bundle       = `\"client-ca-bundle::/` + clientCA + `\"`
+		caIsUnusable = "did not start: /" + clientCA + " is missing or unusable."
+	)
+	noCertificate, noAuthority := strings.Replace(noKey, "client-key", "client-cert", 1), strings.Replace(noKey, "client-key", "certificate-authority", 1)
+	cases := map[string][]string{
+		"missing content for CA bundle " + bundle: {caIsUnusable, "missing content"},
+		"error loading CA bundle for " + bundle + ": data does not contain any valid RSA or ECDSA certificates": {caIsUnusable, "error  data does not contain"},
+	}
+	for _, prefix := range []string{"unable to load kubeconfig: invalid configuration: ", "invalid kubeconfig: invalid configuration: "} {
+		cases[prefix+"default cluster has no server defined"] = []string{isDamaged, "error  default cluster has no server"}
+		cases[prefix+"[context was not found for specified context: other, cluster has no server defined]"] = []string{isDamaged, "context was not found"}
+		for _, reason := range []string{noKey, noCertificate, noAuthority, "[" + noCertificate + ", " + noKey + "]"} {
+			cases[prefix+reason] = []string{keyIsGone}
+		}
+	}
+	for text, want := range cases {
+		for _, input := range []string{failedKubelet + text + `"`, text} {
+			code, said := runWithInput(input+"\n", "explain", "-", "--root", t.TempDir())
+			lacks := func(part string) bool {
+				return !strings.Contains(strings.Join(strings.Fields(said), " "), strings.Join(strings.Fields(part), " "))
+			}
+			if code != exitBad || slices.ContainsFunc(want, lacks) || strings.Count(said, "did not start") != 1 || strings.Contains(said, "2 times") {
+				t.Errorf("%s: exit code %d, want 1, one failure and %q:\n%s", input, code, want, said)
+			}
+		}
+	}
+
+	// Nothing shows that this file is the client CA file.
+	code, said := runWithInput(failedKubelet+"open /"+clientCA+`: no such file or directory"`+"\n", "explain", "-", "--root", t.TempDir())
+	if code != exitUndecided || !strings.Contains(said, clientCA) {
+		t.Errorf("exit code %d, want 3 and a quote:\n%s", code, said)
+	}
+}
+
+const failedKubelet = `E0109 19:04:00.650494     916 run.go:72] "command failed" err="failed to run Kubelet: `
+
+// client-go logs all users if two have the same name. It prints a key as a list of numbers.
+func TestExplainMasksTheUsersOfAKubeconfig(t *testing.T) {
+	const duplicate = `error loading config file \"/etc/k.conf\": error converting *[]NamedAuthInfo into *map[string]*api.AuthInfo: ` +
+		`duplicate name \"me\" in list: [{me { [] [] [] map[] admin swordfish}} {me { []  [45 45 66 69 71] [] map[] <nil> []}}]"`
+	for _, prefix := range []string{"invalid kubeconfig: ", "unable to load kubeconfig: ", "unable to load bootstrap kubeconfig: "} {
+		line := failedKubelet + prefix + duplicate + "\n"
+		inputs := []string{line}
+		for i := range len("in list: [") { // a terminal has wrapped the line
+			at := strings.Index(line, "in list") + i
+			inputs = append(inputs, line[:at]+"\n"+line[at:])
+		}
+		for _, input := range inputs {
+			for _, format := range []string{"text", "json"} {
+				_, said := runWithInput(input, "explain", "-", "-o", format, "--root", t.TempDir())
+				if !strings.Contains(said, "duplicate") || strings.Contains(said, "swordfish") || strings.Contains(said, "45 66") {
+					t.Errorf("%s: want the error without the list:\n%s", input, said)
+				}
+			}
+		}
+		if _, said := runWithInput(line, "explain", "-", "--show-secrets", "--root", t.TempDir()); !strings.Contains(said, "swordfish") {
+			t.Errorf("--show-secrets does not show the list:\n%s", said)
 		}
 	}
 }

@@ -15,22 +15,27 @@ var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stop
 	Says:  "it has no valid credentials",
 	Cause: "likely an expired or damaged client certificate, a damaged kubeconfig, or a failed join; kubeadm deletes the bootstrap kubeconfig on purpose",
 }, {
-	ID:    "credential-missing",
-	Texts: []Text{"kubeconfig: stat {path}: no such file", "unable to read client-cert {path} for {} no such file"},
+	ID: "credential-missing",
+	// The last two texts extend those of the next entry. The longer match wins, so a missing file is not also called damage.
+	Texts: []Text{"kubeconfig: stat {path}: no such file", "unable to read client-cert {path} for {} no such file",
+		"unable to load kubeconfig: invalid configuration: {} due to open {path}: no such file",
+		"invalid kubeconfig: invalid configuration: {} due to open {path}: no such file"},
 	Says:  "{path} is missing",
-	Cause: "put the file back, or get new credentials",
+	Cause: "put the file back, correct its path, or get new credentials",
 	Rank:  Common,
 }, {
 	ID: "kubeconfig-damaged",
 	// The words before "kubeconfig" set these errors apart from those of the bootstrap kubeconfig.
-	Texts: []Text{"unable to load kubeconfig: invalid configuration: no configuration", "invalid kubeconfig: invalid configuration: no configuration",
+	Texts: []Text{"unable to load kubeconfig: invalid configuration: {error}", "invalid kubeconfig: invalid configuration: {error}",
 		"unable to load kubeconfig: error loading {error}", "invalid kubeconfig: error loading {error}"},
 	Says:  "its kubeconfig is damaged or unreadable: {error}",
 	Cause: "put the file back, or get new credentials",
 	Rank:  Common,
 }, {
-	ID:    "client-ca-unusable",
-	Texts: []Text{"unable to load client CA file {path}: {error}"},
+	ID: "client-ca-unusable",
+	// Kubelets print the last two texts from 1.36 on.
+	Texts: []Text{"unable to load client CA file {path}: {error}", `missing content for CA bundle "client-ca-bundle::{path}"`,
+		`error loading CA bundle for "client-ca-bundle::{path}": {error}`},
 	Says:  "{path} is missing or unusable: {error}",
 	Cause: "put the file back, or copy it from another node",
 	Rank:  Common,

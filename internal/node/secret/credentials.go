@@ -74,9 +74,14 @@ func maskLogins(text string) string {
 	})
 }
 
-// maskCredentials masks the logins in text, and each value that follows an announcement. An announcement is
-// text that suggests that a secret comes next, such as "token=" or "Bearer ".
+// kubeconfigEntries matches the end of client-go's error for a name that a kubeconfig has twice. The list after "in list:" has all
+// users with their passwords and keys. A log does not show reliably where it ends. A terminal may have wrapped the line at any letter.
+var kubeconfigEntries = lazyregexp.New(`(?s)(\b` + strings.Join(strings.Split("inlist:", ""), `\s*`) + `\s*)\[.*`)
+
+// maskCredentials masks the entries of a kubeconfig and the logins in text, and each value that follows an announcement. An
+// announcement is text that suggests that a secret comes next, such as "token=" or "Bearer ".
 func maskCredentials(text string) string {
+	text = kubeconfigEntries().ReplaceAllString(text, "${1}"+Hidden)
 	text = maskLogins(text)
 	var out strings.Builder
 	doneUpTo := 0 // text[:doneUpTo] has been copied or masked

@@ -16,6 +16,8 @@ func TestText(t *testing.T) {
 		"open /var/lib/kubelet/pods/922acc1f-d886-5cc8-b44f-9ca08bae216a/x: no such file":                                        "",
 		`secret "db" not found; the token has expired; policy=static`:                                                            "",
 		"login failed with token q7Zr2LxV9tKp4WmB8sYd.":                                                                          "login failed with token ********.",
+		`duplicate name "a" in list: [{a {swordfish}}]`:                                                                          `duplicate name "a" in list: ********`,
+		"empty plugin list: [a b], or no match in list: c":                                                                       "",
 		"joining with abcdef.0123456789abcdef":                                                                                   "joining with ********",
 		"unknown command HTTPS_PROXY=http://ops:1234@proxy":                                                                      "unknown command HTTPS_PROXY=********",
 		`Get "https://ops:swordfish@proxy/x": EOF`:                                                                               `Get "https://********@proxy/x": EOF`,
