@@ -88,7 +88,7 @@ func (c *credentialReader) checkKubeconfig(content []byte) {
 	for _, file := range facts.files {
 		hasOwnFault := path.Clean(file) == c.pathOf(node.ClientCertificate) && c.found.Faults[node.ClientCertificate] != ""
 		if c.isMissing(file) && !hasOwnFault {
-			c.addBadFile(node.BadFile{Role: node.InKubeconfigRole, Path: file, Fault: node.FileMissing})
+			c.addBadFile(node.BadFile{Role: node.InKubeconfigRole, Path: path.Clean(file), Fault: node.FileMissing})
 		}
 	}
 }

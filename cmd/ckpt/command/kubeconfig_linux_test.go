@@ -86,7 +86,7 @@ func trustClientCA(n *fakenode.Node) {
 }
 
 func TestKubeconfig(t *testing.T) {
-	const isDamaged = "/" + ownKubeconfig + " does not parse, or its current-context lacks"
+	const isDamaged = "/" + ownKubeconfig + " is empty or does not parse, or its current-context lacks"
 	const hasExpired = "the certificate in /" + ownKubeconfig + " expired on 2026-03-04 at 05:06 UTC"
 	canBootstrap, noBootstrapFlag := withNodeFile(bootstrapFile, "{}"), withKubeletFlag("--bootstrap-kubeconfig=")
 	content, edit := func(text string) nodeChange { return withNodeFile(ownKubeconfig, text) }, editKubeconfig
@@ -180,11 +180,12 @@ func TestEachMissingFileIsNamedOnce(t *testing.T) {
 		changes []nodeChange
 		step    string
 	}{
-		"a pair in one file":      {[]nodeChange{withUser(pairInFiles(ownKey, ownKey))}, "put /" + ownKey + " back from a backup, or correct"},
-		"the rotated certificate": {[]nodeChange{withoutNodeFile(clientPair)}, kubeadmsGuide},
-		"another spelling of it":  {[]nodeChange{withoutNodeFile(clientPair), withUser(pairInFiles(clientPair, "/"+clientPair))}, kubeadmsGuide},
-		"only that spelling":      {[]nodeChange{withoutNodeFile(clientPair), editKubeconfig("/pki/", "//pki/")}, "or correct"},
-		"the client CA file":      {[]nodeChange{withClientCAField("/" + clientCA), withAuthority("/" + clientCA)}, "another node"},
+		"a pair in one file":            {[]nodeChange{withUser(pairInFiles(ownKey, ownKey))}, "put /" + ownKey + " back from a backup, or correct"},
+		"the rotated certificate":       {[]nodeChange{withoutNodeFile(clientPair)}, kubeadmsGuide},
+		"another spelling of it":        {[]nodeChange{withoutNodeFile(clientPair), withUser(pairInFiles(clientPair, "/"+clientPair))}, kubeadmsGuide},
+		"only that spelling":            {[]nodeChange{withoutNodeFile(clientPair), editKubeconfig("/pki/", "//pki/")}, "or correct"},
+		"the client CA file":            {[]nodeChange{withClientCAField("/" + clientCA), withAuthority("/" + clientCA)}, "another node"},
+		"that file with a second slash": {[]nodeChange{withClientCAField("/" + clientCA), withAuthority("//" + clientCA)}, "another node"},
 	} {
 		root := withKubelet(t, joinedNode(t, c.changes...), true)
 		for _, input := range []string{"--root " + root, collected(t, root)} {

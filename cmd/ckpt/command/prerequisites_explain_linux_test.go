@@ -85,7 +85,7 @@ func TestExplainPrerequisiteErrorsOfOtherPrograms(t *testing.T) {
 	}
 }
 
-// Real kubelets 1.35.4 and 1.37.2 have printed these errors.
+// Real kubelets 1.35.4 and 1.37.2 have printed errors with these words.
 func TestExplainKubeconfigAndClientCA(t *testing.T) {
 	const (
 		noKey        = "unable to read client-key /etc/platform/a.pem for me due to open /etc/platform/a.pem: no such file or directory"
@@ -102,6 +102,7 @@ func TestExplainKubeconfigAndClientCA(t *testing.T) {
 	for _, prefix := range []string{"unable to load kubeconfig: invalid configuration: ", "invalid kubeconfig: invalid configuration: "} {
 		cases[prefix+"default cluster has no server defined"] = []string{isDamaged, "error  default cluster has no server"}
 		cases[prefix+"[context was not found for specified context: other, cluster has no server defined]"] = []string{isDamaged, "context was not found"}
+		cases[prefix+"[unable to read client-cert /etc/plat>"] = []string{"names an unreadable file", "error  client-cert /etc/plat"} // cut by a pager
 		for _, reason := range []string{noKey, noCertificate, noAuthority, "[" + noCertificate + ", " + noKey + "]"} {
 			cases[prefix+reason] = []string{keyIsGone}
 		}

@@ -124,7 +124,7 @@ func (ch credentialCheck) clientProblems(settings config.Effective) (found []pro
 	case bad.Fault == node.FileExpired:
 		found = append(found, credentialProblem(expiredClient, bad.Path, "the certificate in "+bad.Path+expiredOn(bad.Expiry)))
 	case bad.Fault != "":
-		const why = " does not parse, or its current-context lacks a valid cluster or usable credentials"
+		const why = " is empty or does not parse, or its current-context lacks a valid cluster or usable credentials"
 		found = append(found, credentialProblem(damagedKubeconfig, bad.Path, bad.Path+why))
 	}
 	return found

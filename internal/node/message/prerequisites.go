@@ -16,12 +16,20 @@ var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stop
 	Cause: "likely an expired or damaged client certificate, a damaged kubeconfig, or a failed join; kubeadm deletes the bootstrap kubeconfig on purpose",
 }, {
 	ID: "credential-missing",
-	// The last two texts extend those of the next entry. The longer match wins, so a missing file is not also called damage.
+	// The last two texts begin like those of the next two entries. The longer match wins, so a missing file is not also called damage.
 	Texts: []Text{"kubeconfig: stat {path}: no such file", "unable to read client-cert {path} for {} no such file",
 		"unable to load kubeconfig: invalid configuration: {} due to open {path}: no such file",
 		"invalid kubeconfig: invalid configuration: {} due to open {path}: no such file"},
 	Says:  "{path} is missing",
 	Cause: "put the file back, correct its path, or get new credentials",
+	Rank:  Common,
+}, {
+	ID: "credential-unreadable",
+	// A truncated line about a missing file has only these words.
+	Texts: []Text{"unable to load kubeconfig: invalid configuration: unable to read {error}",
+		"invalid kubeconfig: invalid configuration: unable to read {error}"},
+	Says:  "its kubeconfig names an unreadable file: {error}",
+	Cause: "the file is likely missing",
 	Rank:  Common,
 }, {
 	ID: "kubeconfig-damaged",
