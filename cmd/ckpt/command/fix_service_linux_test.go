@@ -75,6 +75,17 @@ func TestFixReportsFailedStart(t *testing.T) {
 	}
 }
 
+func TestFixMasksTheErrorOfAFailedStart(t *testing.T) {
+	const reason = `E0109 19:04:00.650494 916 run.go:72] "command failed" err="error loading config file /etc/k.conf: duplicate name me in list: `
+	brokenNode(t)
+	fakeUnit(t, "active running")
+	putScript(t, "on-start", `printf 'LoadState=loaded\nActiveState=failed\nSubState=failed\n' >state`)
+	putScript(t, "journalctl", "#!/bin/sh\necho '"+reason+`[{me {[45 66] swordfish}}]"'`)
+	if code, said, _ := fixNode(t); code != exitBad || !strings.Contains(said, reason+"********\n") || strings.Contains(said, "swordfish") {
+		t.Errorf("code %d; want 1, and the error without the list: %s", code, said)
+	}
+}
+
 // After a lost connection, only the journal tells that the kubelet is down.
 func TestFixJournalHasFailure(t *testing.T) {
 	brokenNode(t)

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
 const (
@@ -81,7 +83,8 @@ func (j *Job) waitUntilUp(ctx context.Context) (Phase, error) {
 		staysDown := current.Phase.isDown() && settled
 		failed := staysDown || current.Phase == Restarting || exitedBetween(previous, current)
 		if failed || time.Since(waitingSince) > startTimeout {
-			return Stopped, &StartError{Service: j.Service.Name(), State: current, Log: j.Service.LastError(ctx), TimedOut: !failed}
+			log := secret.Text(j.Service.LastError(ctx)) // the error can quote the keys in a kubeconfig
+			return Stopped, &StartError{Service: j.Service.Name(), State: current, Log: log, TimedOut: !failed}
 		}
 		if current.Phase.isUp() && settled {
 			return current.Phase, nil
