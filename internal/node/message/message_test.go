@@ -15,8 +15,9 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the tables of docs/errors.md")
 
-// wrapper is what kubelets put before each error in reading a state file. The page spells it out only once.
-var wrapper = regexp.MustCompile(`^(could not restore state from checkpoint|failed to get checkpoint dra_manager_state): (… )?([^…])`)
+// wrapper is what kubelets put before each error in reading a state file or the kubeconfig. The page spells it out only once.
+var wrapper = regexp.MustCompile(`^(could not restore state from checkpoint|failed to get checkpoint dra_manager_state|` +
+	`unable to load kubeconfig|invalid kubeconfig): (… )?([^…])`)
 
 // The messages of plainTopics are in plain words, so their meaning would only repeat them. crypticEntries are the exceptions.
 var (
