@@ -198,9 +198,12 @@ func TestEachMissingFileIsNamedOnce(t *testing.T) {
 	}
 }
 
-func TestMissingFileInKubeconfigBesideOtherQuestions(t *testing.T) {
+func TestMissingFileInKubeconfigBesideOtherFaults(t *testing.T) {
 	root := withKubelet(t, joinedNode(t, withClientCAField("/"+clientCA), withAuthority("/"+clientCA)), true)
 	saysInOrder(t, "verify --set authentication.x509.clientCAFile=/etc/new.crt --root "+root, "ca.crt is missing", "or correct", "apply your change")
+
+	root = withKubelet(t, joinedNode(t, withUser(pairInFiles(clientPair, ownKey)), withClientCAField("/"+clientCA), withAuthority("/"+clientCA)), true)
+	saysInOrder(t, "verify --root "+root, "ca.crt is missing", "cause  /"+ownKey+" is missing", "another node", "put /"+ownKey+" back")
 
 	emptyCPUFile := func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = nil }
 	root = withKubelet(t, joinedNode(t, withUser(pairInFiles(ownCert, ownKey)), emptyCPUFile), false)
