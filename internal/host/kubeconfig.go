@@ -79,8 +79,10 @@ type kubeconfigFacts struct {
 	files []string
 }
 
-// examineKubeconfig returns no facts for a file that is too large. hasBootstrapFlag is set if the kubelet has --bootstrap-kubeconfig.
-// Such a kubelet uses its kubeconfig only if the user has a certificate that loads.
+// examineKubeconfig checks a kubeconfig by client-go's rules. The result is zero for a file that is too large.
+//
+// hasBootstrapFlag is set if the kubelet has --bootstrap-kubeconfig. Such a kubelet uses its kubeconfig only if the user has a
+// certificate that loads.
 func examineKubeconfig(content []byte, hasBootstrapFlag bool) kubeconfigFacts {
 	if len(content) > config.MaxSize {
 		return kubeconfigFacts{}
@@ -95,16 +97,18 @@ func examineKubeconfig(content []byte, hasBootstrapFlag bool) kubeconfigFacts {
 	}
 
 	cluster, user := k.current()
-	isGivenTwice := func(file string, data []byte) bool { return file != "" && len(data) > 0 }
+	hasCertificate := user.CertificateFile != "" || len(user.CertificateData) > 0
 	facts := kubeconfigFacts{expiry: expiryOf(user.CertificateData), files: []string{cluster.AuthorityFile}}
-	isBadCluster := cluster.Server == "" || isGivenTwice(cluster.AuthorityFile, cluster.AuthorityData)
-	if user.CertificateFile == "" && len(user.CertificateData) == 0 { // client-go then ignores the key
-		facts.isDamaged = isBadCluster || hasBootstrapFlag
-		return facts
+	if hasCertificate { // client-go ignores a key without a certificate
+		facts.files = append(facts.files, user.CertificateFile, user.KeyFile)
 	}
-	facts.files = append(facts.files, user.CertificateFile, user.KeyFile)
+	isGivenTwice := func(file string, data []byte) bool { return file != "" && len(data) > 0 }
 	switch {
-	case isBadCluster, user.KeyFile == "" && len(user.KeyData) == 0:
+	case cluster.Server == "", isGivenTwice(cluster.AuthorityFile, cluster.AuthorityData):
+		facts.isDamaged = true
+	case !hasCertificate:
+		facts.isDamaged = hasBootstrapFlag
+	case user.KeyFile == "" && len(user.KeyData) == 0:
 		facts.isDamaged = true
 	case isGivenTwice(user.CertificateFile, user.CertificateData), isGivenTwice(user.KeyFile, user.KeyData):
 		facts.isDamaged = true
