@@ -66,7 +66,7 @@ func (c *credentialReader) checkClient() {
 	canBootstrap := c.bootstrap != "" && !input.IsAbsent(err)
 	content, err := c.files.readFile(c.kubeconfig)
 	isInKubeconfig := bytes.Contains(content, []byte(c.pathOf(node.ClientCertificate)))
-	c.checkClientCertificate(isInKubeconfig && !canBootstrap)
+	c.checkClientCertificate(isInKubeconfig && !canBootstrap) // first, so that checkKubeconfig does not report the same file again
 	switch {
 	case canBootstrap:
 	case input.IsAbsent(err) && c.hasJoined():
@@ -76,7 +76,6 @@ func (c *credentialReader) checkClient() {
 	}
 }
 
-// checkKubeconfig checks the content of the kubeconfig, and whether the files that it names exist.
 func (c *credentialReader) checkKubeconfig(content []byte) {
 	facts := examineKubeconfig(content, c.bootstrap != "")
 	switch {

@@ -16,7 +16,7 @@ type Credentials struct {
 	OnlyStopsRotation bool
 	// MissingKubeconfig is the path of the kubeconfig if the kubelet needs that file and it does not exist.
 	MissingKubeconfig string
-	// BadFiles has the kubeconfig if its content is unusable, each missing file that it names, and the client CA file if that is unusable.
+	// BadFiles has a damaged or expired kubeconfig, the missing files that the kubeconfig names, and an unusable client CA file.
 	BadFiles []BadFile
 }
 

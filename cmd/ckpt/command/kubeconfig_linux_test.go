@@ -61,7 +61,7 @@ func embedCertificate(expiry time.Time) nodeChange {
 	}
 }
 
-// flagsInDefaults moves the flags out of the file of kubeadm, so that the node looks like one of a vendor.
+// flagsInDefaults moves the flags from kubeadm's file to /etc/default/kubelet, so that the node does not look like a kubeadm node.
 func flagsInDefaults(n *fakenode.Node) {
 	n.Others["etc/default/kubelet"] = n.Others[flagsOfKubeadm]
 	n.Others[kubeletUnit] = strings.Replace(n.Others[kubeletUnit], flagsOfKubeadm, "etc/default/kubelet", 1)

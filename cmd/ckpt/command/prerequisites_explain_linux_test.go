@@ -110,9 +110,7 @@ func TestExplainKubeconfigAndClientCA(t *testing.T) {
 	for text, want := range cases {
 		for _, input := range []string{failedKubelet + text + `"`, text} {
 			code, said := runWithInput(input+"\n", "explain", "-", "--root", t.TempDir())
-			lacks := func(part string) bool {
-				return !strings.Contains(strings.Join(strings.Fields(said), " "), strings.Join(strings.Fields(part), " "))
-			}
+			lacks := func(part string) bool { return !strings.Contains(said, part) }
 			if code != exitBad || slices.ContainsFunc(want, lacks) || strings.Count(said, "did not start") != 1 || strings.Contains(said, "2 times") {
 				t.Errorf("%s: exit code %d, want 1, one failure and %q:\n%s", input, code, want, said)
 			}

@@ -94,7 +94,7 @@ func (ch credentialCheck) namedFileProblems(settings config.Effective) []problem
 	return []problem.Problem{credentialProblem(missingNamedFile, files[0], message)}
 }
 
-// missingNamedFiles leaves out the client CA file, which has its own problem.
+// missingNamedFiles returns the missing files that the kubeconfig names. It leaves out the client CA file, which has its own problem.
 func (ch credentialCheck) missingNamedFiles(settings config.Effective) (files []string) {
 	clientCA := ch.clientCAProblems(settings)
 	for _, bad := range ch.Node.Credentials.BadFiles {

@@ -62,7 +62,6 @@ func (ch credentialCheck) restoringClientCA(file string) Action {
 		preparesEdits: true, effect: func(n *node.Snapshot) { forgetBadFiles(n, file) }, note: noteOnFailedJoin(ch.Node)}
 }
 
-// restoringNamedFiles returns the action for all missing files that the kubeconfig names.
 func (ch credentialCheck) restoringNamedFiles() Action {
 	settings, _ := ch.prerequisiteSettings()
 	files := ch.missingNamedFiles(settings)

@@ -16,7 +16,7 @@ var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stop
 	Cause: "likely an expired or damaged client certificate, a damaged kubeconfig, or a failed join; kubeadm deletes the bootstrap kubeconfig on purpose",
 }, {
 	ID: "credential-missing",
-	// The last two texts begin like those of the next two entries. The longer match wins, so a missing file is not also called damage.
+	// A line with "due to open" also matches credential-unreadable and kubeconfig-damaged. These texts are longer, so they win.
 	Texts: []Text{"kubeconfig: stat {path}: no such file", "unable to read client-cert {path} for {} no such file",
 		"unable to load kubeconfig: invalid configuration: {} due to open {path}: no such file",
 		"invalid kubeconfig: invalid configuration: {} due to open {path}: no such file"},
@@ -25,7 +25,7 @@ var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stop
 	Rank:  Common,
 }, {
 	ID: "credential-unreadable",
-	// A truncated line about a missing file has only these words.
+	// These texts match a line about a missing file that was cut before "no such file".
 	Texts: []Text{"unable to load kubeconfig: invalid configuration: unable to read {error}",
 		"invalid kubeconfig: invalid configuration: unable to read {error}"},
 	Says:  "its kubeconfig names an unreadable file: {error}",

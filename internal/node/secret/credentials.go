@@ -74,8 +74,9 @@ func maskLogins(text string) string {
 	})
 }
 
-// kubeconfigEntries matches the end of client-go's error for a name that a kubeconfig has twice. The list after "in list:" has all
-// users with their passwords and keys. A log does not show reliably where it ends. A terminal may have wrapped the line at any letter.
+// kubeconfigEntries matches "in list: [" and the rest of the text. If a kubeconfig names a user twice, client-go lists all users there,
+// with their passwords and keys. A log does not show reliably where that list ends. The pattern allows white space between the
+// letters, because a terminal can wrap a line anywhere.
 var kubeconfigEntries = lazyregexp.New(`(?s)(\b` + strings.Join(strings.Split("inlist:", ""), `\s*`) + `\s*)\[.*`)
 
 // maskCredentials masks the entries of a kubeconfig and the logins in text, and each value that follows an announcement. An
