@@ -83,3 +83,34 @@ func TestDiffOfNodesListsEqualChangesOnce(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestDiffShowsAReplacedDeviceBesideOtherChanges(t *testing.T) {
+	deviceFile := func(assigned string, gpus []string, nics ...string) kubelet.Verdict {
+		entry := kubelet.DeviceEntry{PodUID: "uid", ContainerName: "app", ResourceName: "a.io/gpu", DeviceIDs: kubelet.DevicesPerNUMA{-1: {assigned}}}
+		return kubelet.Verdict{Kind: kubelet.Device, Content: &kubelet.DeviceState{PodDeviceEntries: []kubelet.DeviceEntry{entry},
+			RegisteredDevices: map[string][]string{"a.io/gpu": gpus, "a.io/nic": nics}}}
+	}
+	const (
+		reassigned = "pod db, container app: devices a.io/gpu a → a.io/gpu b"
+		replaced   = `RegisteredDevices["a.io/gpu"] ["a","b","c"] → ["a","b","d"]`
+	)
+	old := deviceFile("a", []string{"a", "b", "c"}, "eth0")
+	for title, c := range map[string]struct {
+		now  kubelet.Verdict
+		want []string
+	}{
+		"alone":                {deviceFile("a", []string{"a", "b", "d"}, "eth0"), []string{replaced}},
+		"beside an assignment": {deviceFile("b", []string{"a", "b", "d"}, "eth0"), []string{reassigned, replaced}},
+		"beside an added one":  {deviceFile("a", []string{"a", "b", "d"}, "eth0", "eth1"), []string{"a.io/nic: registered devices 1 → 2", replaced}},
+		"only another order":   {deviceFile("b", []string{"c", "b", "a"}, "eth0"), []string{reassigned}},
+		"masked": {deviceFile("b", []string{"a", "b", strings.Repeat("aB3dE5fG7hJ9", 3)}, "eth0"),
+			[]string{reassigned, strings.Replace(replaced, `"d"`, `"********"`, 1)}},
+		"too long": {deviceFile("b", []string{"a", "b", strings.Repeat("d-", maxFieldValue)}, "eth0"),
+			[]string{reassigned, `RegisteredDevices["a.io/gpu"] has changed; -o json shows both values`}},
+	} {
+		got := DiffOf("a", "b", old, c.now, false).describeChanges(func(string) string { return "db" }, false)
+		if diff := cmp.Diff(c.want, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", title, diff)
+		}
+	}
+}
