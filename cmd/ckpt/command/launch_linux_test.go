@@ -171,3 +171,18 @@ func TestEditedFileShowsNoPatch(t *testing.T) {
 		t.Errorf("exit code %d, want %d and no word of a patch:\n%s", code, exitBad, out)
 	}
 }
+
+func TestWarningAboutBothAllocationFiles(t *testing.T) {
+	n := withProcess(t, "")
+	n.Encode(fakenode.DeviceFile, &kubelet.DeviceState{})
+	delete(n.Files, fakenode.AllocatedFile)
+	delete(n.Files, fakenode.ActuatedFile)
+	root := withKubelet(t, n, true)
+	if err := os.Symlink("/usr/bin/kubelet", root+"/proc/7/exe"); err != nil {
+		t.Fatal(err)
+	}
+	code, out, _ := runCkpt("verify", "--root", root)
+	if code != exitGood || strings.Count(out, "pending resize") != 1 || !strings.Contains(out, "reject other pods") {
+		t.Errorf("exit code %d, want 0 and a warning that names the pending resize once:\n%s", code, out)
+	}
+}

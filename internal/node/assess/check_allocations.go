@@ -27,7 +27,7 @@ func (ch lostAllocationsCheck) find() []problem.Problem {
 	}
 	// The code and severity are those of a missing file, but the message and hint are replaced.
 	warning := finding.FileMissing.At(file, file, "")
-	warning.Message = file + " is missing: at the next start, pods with a pending resize " + problem.Loss(file)
+	warning.Message = file + " is missing: at the next start, the kubelet would grant any pending resize, even if it then has to reject other pods"
 	warning.Hint = "before the kubelet is restarted, make sure that no pod has the condition PodResizePending"
 	return []problem.Problem{{File: file, Warning: true, Finding: warning}}
 }
