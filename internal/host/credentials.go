@@ -50,43 +50,58 @@ func (c *credentialReader) hasJoined() bool {
 	return path.IsAbs(c.kubeconfig) && c.files.isDir(path.Dir(c.kubeconfig)) && c.files.isDir(c.dir)
 }
 
-// isMissing reports whether the kubelet will not find a file. A vendor's kubelet may see a directory that ckpt does not, so a
-// missing directory counts only on a node that has joined with kubeadm.
+// isMissing reports whether the kubelet will not find the file at an absolute path. A vendor's kubelet may see a directory that
+// ckpt does not, so a missing directory counts only on a node that has joined with kubeadm.
 func (c *credentialReader) isMissing(file string) bool {
-	if !path.IsAbs(file) {
-		return false
-	}
 	_, err := c.files.stat(file)
 	return input.IsAbsent(err) && (c.files.isDir(path.Dir(file)) || (c.usesKubeadm && c.hasJoined()))
 }
 
-// checkClient checks the kubeconfig and the client certificate. A kubelet that can bootstrap writes a new kubeconfig if it needs one.
-func (c *credentialReader) checkClient() {
-	_, err := c.files.stat(c.bootstrap)
-	canBootstrap := c.bootstrap != "" && !input.IsAbsent(err)
-	content, err := c.files.readFile(c.kubeconfig)
-	isInKubeconfig := bytes.Contains(content, []byte(c.pathOf(node.ClientCertificate)))
-	c.checkClientCertificate(isInKubeconfig && !canBootstrap) // first, so that checkKubeconfig does not report the same file again
-	switch {
-	case canBootstrap:
-	case input.IsAbsent(err) && c.hasJoined():
-		c.found.MissingKubeconfig = secret.Path(c.kubeconfig)
-	case err == nil:
-		c.checkKubeconfig(content)
-	}
+// cannotExist reports whether no file can have this path, for example because a name in it is too long.
+func (c *credentialReader) cannotExist(file string) bool {
+	_, err := c.files.stat(file)
+	return input.ReasonOf(err) == input.BadPath
 }
 
-func (c *credentialReader) checkKubeconfig(content []byte) {
-	facts := examineKubeconfig(content, c.bootstrap != "")
+// checkClient checks the kubeconfig and the client certificate. A kubelet that can bootstrap writes a new kubeconfig if it needs one.
+func (c *credentialReader) checkClient() {
+	if _, err := c.files.stat(c.bootstrap); c.bootstrap != "" && !input.IsAbsent(err) {
+		c.checkClientCertificate(false /* isNeeded */)
+		return
+	}
+	content, err := c.files.readFile(c.kubeconfig)
+	var facts kubeconfigFacts
 	switch {
-	case facts.isDamaged:
-		c.addBadFile(node.BadFile{Role: node.KubeconfigRole, Path: c.kubeconfig, Fault: node.FileDamaged})
-	case c.refusesAsExpired(facts.expiry):
+	case err == nil:
+		facts = examineKubeconfig(content, path.Dir(c.kubeconfig), c.bootstrap != "")
+	case input.ReasonOf(err) == input.Directory:
+		facts.isDamaged = true
+	case input.IsAbsent(err) && c.hasJoined():
+		c.found.MissingKubeconfig = secret.Path(c.kubeconfig)
+	}
+
+	// The search of the bytes finds the rotated certificate even in a kubeconfig that does not parse.
+	rotated := c.pathOf(node.ClientCertificate)
+	needsRotated := slices.Contains(facts.files, rotated) || (!facts.embedsCertificate && bytes.Contains(content, []byte(rotated)))
+	c.checkClientCertificate(needsRotated) // first, so that checkKubeconfig does not report the same file again
+	c.checkKubeconfig(facts)
+}
+
+func (c *credentialReader) checkKubeconfig(facts kubeconfigFacts) {
+	if c.refusesAsExpired(facts.expiry) {
 		c.addBadFile(node.BadFile{Role: node.KubeconfigRole, Path: c.kubeconfig, Fault: node.FileExpired, Expiry: facts.expiry})
+	}
+	damaged := node.BadFile{Role: node.KubeconfigRole, Path: c.kubeconfig, Fault: node.FileDamaged}
+	if facts.isDamaged {
+		c.addBadFile(damaged)
 	}
 	for _, file := range facts.files {
 		hasOwnFault := path.Clean(file) == c.pathOf(node.ClientCertificate) && c.found.Faults[node.ClientCertificate] != ""
-		if c.isMissing(file) && !hasOwnFault {
+		switch isAbsent := c.isMissing(file) || c.cannotExist(file); {
+		case !isAbsent, hasOwnFault:
+		case !secret.IsPath(file), secret.Text(file) != file: // a key or a token may have been pasted into the path
+			c.addBadFile(damaged)
+		default:
 			c.addBadFile(node.BadFile{Role: node.InKubeconfigRole, Path: path.Clean(file), Fault: node.FileMissing})
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
+	"net/url"
+	"path"
 	"time"
 
 	kjson "sigs.k8s.io/json"
@@ -15,6 +17,8 @@ import (
 // kubeconfig is the part of a kubeconfig that ckpt checks. Each list has its own type, because client-go ignores a member that
 // belongs in another list.
 type kubeconfig struct {
+	APIVersion     string `json:"apiVersion"`
+	Kind           string `json:"kind"`
 	CurrentContext string `json:"current-context"`
 	Contexts       []struct {
 		Name    string            `json:"name"`
@@ -39,6 +43,7 @@ type kubeconfigCluster struct {
 	Server        string `json:"server"`
 	AuthorityFile string `json:"certificate-authority"`
 	AuthorityData []byte `json:"certificate-authority-data"`
+	IsInsecure    bool   `json:"insecure-skip-tls-verify"`
 }
 
 type kubeconfigUser struct {
@@ -49,41 +54,55 @@ type kubeconfigUser struct {
 }
 
 // current returns the cluster and the user of the current context. As in client-go, an unknown name gives an empty entry, and an
-// empty name matches an unnamed entry.
-func (k kubeconfig) current() (cluster kubeconfigCluster, user kubeconfigUser) {
-	var context kubeconfigContext
+// empty name matches an unnamed entry. hasDuplicate is set if any list has a name twice.
+func (k kubeconfig) current() (cluster kubeconfigCluster, user kubeconfigUser, hasDuplicate bool) {
+	contexts := map[string]kubeconfigContext{}
 	for _, entry := range k.Contexts {
-		if entry.Name == k.CurrentContext {
-			context = entry.Context
-		}
+		contexts[entry.Name] = entry.Context
 	}
+	clusters := map[string]kubeconfigCluster{}
 	for _, entry := range k.Clusters {
-		if entry.Name == context.Cluster {
-			cluster = entry.Cluster
-		}
+		clusters[entry.Name] = entry.Cluster
 	}
+	users := map[string]kubeconfigUser{}
 	for _, entry := range k.Users {
-		if entry.Name == context.User {
-			user = entry.User
-		}
+		users[entry.Name] = entry.User
 	}
-	return cluster, user
+	hasDuplicate = len(contexts) < len(k.Contexts) || len(clusters) < len(k.Clusters) || len(users) < len(k.Users)
+	context := contexts[k.CurrentContext]
+	return clusters[context.Cluster], users[context.User], hasDuplicate
+}
+
+// usesTLS reports whether the server is an https URL. Otherwise client-go ignores the authority and the user's credentials.
+func (c kubeconfigCluster) usesTLS() bool {
+	server, err := url.Parse(c.Server)
+	return err == nil && server.Scheme == "https" && server.Host != ""
+}
+
+// hasBadAuthority reports whether client-go refuses the authority when it sets up TLS.
+func (c kubeconfigCluster) hasBadAuthority() bool {
+	if c.IsInsecure {
+		return c.AuthorityFile != "" || len(c.AuthorityData) > 0
+	}
+	block, _ := pem.Decode(c.AuthorityData)
+	return len(c.AuthorityData) > 0 && block == nil
 }
 
 // kubeconfigFacts is what the content of a kubeconfig shows.
 type kubeconfigFacts struct {
-	isDamaged bool
+	isDamaged         bool
+	embedsCertificate bool
 	// expiry is when the certificate within the file expires, or zero if the user has no such certificate.
 	expiry time.Time
-	// files are the paths that client-go opens. Some may be empty.
+	// files are the absolute paths that client-go opens.
 	files []string
 }
 
-// examineKubeconfig checks a kubeconfig by client-go's rules. The result is zero for a file that is too large.
+// examineKubeconfig checks a kubeconfig in the directory dir by client-go's rules. The result is zero for a file that is too large.
 //
-// hasBootstrapFlag is set if the kubelet has --bootstrap-kubeconfig. Such a kubelet uses its kubeconfig only if the user has a
+// hasBootstrapFlag is set if the kubelet has --bootstrap-kubeconfig. Such a kubelet uses its kubeconfig only if that gives it a
 // certificate that loads.
-func examineKubeconfig(content []byte, hasBootstrapFlag bool) kubeconfigFacts {
+func examineKubeconfig(content []byte, dir string, hasBootstrapFlag bool) kubeconfigFacts {
 	if len(content) > config.MaxSize {
 		return kubeconfigFacts{}
 	}
@@ -96,15 +115,20 @@ func examineKubeconfig(content []byte, hasBootstrapFlag bool) kubeconfigFacts {
 		return kubeconfigFacts{isDamaged: true}
 	}
 
-	cluster, user := k.current()
-	hasCertificate := user.CertificateFile != "" || len(user.CertificateData) > 0
-	facts := kubeconfigFacts{expiry: expiryOf(user.CertificateData), files: []string{cluster.AuthorityFile}}
+	cluster, user, hasDuplicate := k.current()
+	facts := kubeconfigFacts{embedsCertificate: len(user.CertificateData) > 0, expiry: expiryOf(user.CertificateData)}
+	hasCertificate := user.CertificateFile != "" || facts.embedsCertificate
+	facts.files = absolutePaths(dir, cluster.AuthorityFile)
 	if hasCertificate { // client-go ignores a key without a certificate
-		facts.files = append(facts.files, user.CertificateFile, user.KeyFile)
+		facts.files = append(facts.files, absolutePaths(dir, user.CertificateFile, user.KeyFile)...)
 	}
 	isGivenTwice := func(file string, data []byte) bool { return file != "" && len(data) > 0 }
 	switch {
+	case hasDuplicate, k.APIVersion != "" && k.APIVersion != "v1", k.Kind != "" && k.Kind != "Config":
+		facts.isDamaged = true
 	case cluster.Server == "", isGivenTwice(cluster.AuthorityFile, cluster.AuthorityData):
+		facts.isDamaged = true
+	case cluster.usesTLS() && cluster.hasBadAuthority(), !cluster.usesTLS() && hasBootstrapFlag:
 		facts.isDamaged = true
 	case !hasCertificate:
 		facts.isDamaged = hasBootstrapFlag
@@ -117,6 +141,18 @@ func examineKubeconfig(content []byte, hasBootstrapFlag bool) kubeconfigFacts {
 		facts.isDamaged = !loads
 	}
 	return facts
+}
+
+// absolutePaths resolves each relative path against dir, and leaves out the empty ones.
+func absolutePaths(dir string, files ...string) (paths []string) {
+	for _, file := range files {
+		if path.IsAbs(file) {
+			paths = append(paths, file)
+		} else if file != "" {
+			paths = append(paths, path.Join(dir, file))
+		}
+	}
+	return paths
 }
 
 // expiryOf returns when the first certificate in a PEM text expires, or the zero time if that does not parse.

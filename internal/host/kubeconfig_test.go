@@ -12,8 +12,8 @@ func FuzzExamineKubeconfig(f *testing.F) {
 	f.Add("clusters: [{cluster: {server: a}}]\nusers: [{user: {client-certificate-data: LS0t, client-key-data: LS0t}}]\n")
 	f.Add("\x00")
 	f.Fuzz(func(t *testing.T, content string) {
-		isDamaged := examineKubeconfig([]byte(content), false).isDamaged
-		if isDamaged && !examineKubeconfig([]byte(content), true).isDamaged {
+		isDamaged := examineKubeconfig([]byte(content), "/etc", false).isDamaged
+		if isDamaged && !examineKubeconfig([]byte(content), "/etc", true).isDamaged {
 			t.Error("the kubeconfig is damaged only without --bootstrap-kubeconfig")
 		}
 		if _, err := yamldoc.YAMLToJSON([]byte(content)); err != nil && err != yamldoc.ErrTooLarge && len(content) < 1000 && !isDamaged {

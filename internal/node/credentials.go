@@ -17,10 +17,11 @@ type Credentials struct {
 	// MissingKubeconfig is the path of the kubeconfig if the kubelet needs that file and it does not exist.
 	MissingKubeconfig string
 	// BadFiles has a damaged or expired kubeconfig, the missing files that the kubeconfig names, and an unusable client CA file.
+	// A kubeconfig with both faults is listed twice, first as expired.
 	BadFiles []BadFile
 }
 
-// BadFile returns the bad file with this role, or the zero value if there is none.
+// BadFile returns the first bad file with this role, or the zero value if there is none.
 func (c Credentials) BadFile(role FileRole) BadFile {
 	for _, bad := range c.BadFiles {
 		if bad.Role == role {

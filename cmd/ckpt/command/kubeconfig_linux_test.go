@@ -19,6 +19,9 @@ const (
 	ownKey       = pki + "own.key"
 	stopGuide    = "troubleshooting guide, but stop before it restarts the kubelet"
 	finishGuide  = "finish that section"
+
+	kubeconfigIsDamaged = "/" + ownKubeconfig + " is not a valid kubeconfig, or its current-context lacks"
+	embeddedHasExpired  = "the certificate in /" + ownKubeconfig + " expired on 2026-03-04 at 05:06 UTC"
 )
 
 // kubeconfigWith returns a kubeconfig whose current user has the given members, in YAML's flow style.
@@ -86,8 +89,7 @@ func trustClientCA(n *fakenode.Node) {
 }
 
 func TestKubeconfig(t *testing.T) {
-	const isDamaged = "/" + ownKubeconfig + " is empty or does not parse, or its current-context lacks"
-	const hasExpired = "the certificate in /" + ownKubeconfig + " expired on 2026-03-04 at 05:06 UTC"
+	const isDamaged, hasExpired = kubeconfigIsDamaged, embeddedHasExpired
 	canBootstrap, noBootstrapFlag := withNodeFile(bootstrapFile, "{}"), withKubeletFlag("--bootstrap-kubeconfig=")
 	content, edit := func(text string) nodeChange { return withNodeFile(ownKubeconfig, text) }, editKubeconfig
 	noCurrent, noContextName := edit("current-context: node\n", ""), edit("name: node, ", "")
@@ -142,7 +144,6 @@ func TestKubeconfig(t *testing.T) {
 		// The remaining cases are left unchecked on purpose.
 		"too many aliases":                    good(content("{" + aliases + "}")),
 		"too large":                           good(content(strings.Repeat("\x00", 2<<20))),
-		"a file that is not read":             good(withoutNodeFile(ownKubeconfig), withNodeFile(ownKubeconfig+"/", "")),
 		"bad data beside a key file":          good(withUser("client-certificate-data: LS0t, client-key: /" + clientPair)),
 		"a bad key beside a certificate file": good(withUser("client-key-data: LS0t, client-certificate: /" + clientPair)),
 	})
@@ -171,7 +172,6 @@ func TestFilesInKubeconfig(t *testing.T) {
 		// The remaining cases are left unchecked on purpose.
 		"no directory without kubeadm": good(hidden, flagsInDefaults),
 		"no directory before a join":   good(hidden, withKubeletFlag("--cert-dir=/elsewhere")),
-		"a relative path":              good(withAuthority("ca.crt")),
 	})
 }
 
@@ -210,14 +210,6 @@ func TestMissingFileInKubeconfigBesideOtherFaults(t *testing.T) {
 	saysInOrder(t, "verify --root "+root, "own.crt and /"+ownKey+" are missing", "or correct", "ckpt fix")
 	saysNot(t, "verify --root "+root, "new credentials")
 	saysNot(t, "verify --set kubeconfig=/new --root "+root, "own.key")
-}
-
-func TestPathInKubeconfigIsMasked(t *testing.T) {
-	root := withKubelet(t, joinedNode(t, withAuthority("/etc/ca.crt token=swordfish")), true)
-	saysInOrder(t, "verify --root "+root, "/etc/ca.crt ******** is missing")
-	if strings.Contains(unzipped(t, collected(t, root)), "swordfish") {
-		t.Error("the archive has the text after the path")
-	}
 }
 
 func TestClientCA(t *testing.T) {

@@ -118,14 +118,18 @@ func (ch credentialCheck) clientProblems(settings config.Effective) (found []pro
 		found = append(found, credentialProblem(badClientPair, client, client+" is "+string(fault)))
 	}
 
-	switch bad := c.BadFile(node.KubeconfigRole); {
-	case c.MissingKubeconfig != "":
+	if c.MissingKubeconfig != "" {
 		found = append(found, credentialProblem(missingKubeconfig, c.MissingKubeconfig, c.MissingKubeconfig+" does not exist"))
-	case bad.Fault == node.FileExpired:
-		found = append(found, credentialProblem(expiredClient, bad.Path, "the certificate in "+bad.Path+expiredOn(bad.Expiry)))
-	case bad.Fault != "":
-		const why = " is empty or does not parse, or its current-context lacks a valid cluster or usable credentials"
-		found = append(found, credentialProblem(damagedKubeconfig, bad.Path, bad.Path+why))
+	}
+	for _, bad := range c.BadFiles {
+		switch {
+		case bad.Role != node.KubeconfigRole:
+		case bad.Fault == node.FileExpired:
+			found = append(found, credentialProblem(expiredClient, bad.Path, "the certificate in "+bad.Path+expiredOn(bad.Expiry)))
+		default:
+			const why = " is not a valid kubeconfig, or its current-context lacks a usable cluster or usable credentials"
+			found = append(found, credentialProblem(damagedKubeconfig, bad.Path, bad.Path+why))
+		}
 	}
 	return found
 }

@@ -16,13 +16,18 @@ func (ch credentialCheck) renewingClient() Action {
 	a := Action{Kind: Manual, guideRestartsKubelet: true, effect: renewClientCredentials, note: noteOnFailedJoin(ch.Node)}
 	a.Text = `get new credentials for the kubelet. With kubeadm, follow the section "Kubelet client certificate rotation fails" ` +
 		"in kubeadm's troubleshooting guide"
-	if !ch.Node.Credentials.HasExpired() { // a backup would have expired too
-		var files []string
-		settings, _ := ch.prerequisiteSettings()
-		for _, p := range ch.clientProblems(settings) {
-			files = append(files, p.Finding.Path)
-		}
-		a.Text = "put " + words.And(files...) + " back from a backup, or " + a.Text
+	if ch.Node.Credentials.HasExpired() { // a backup would have expired too
+		return a
+	}
+	settings, _ := ch.prerequisiteSettings()
+	problems := ch.clientProblems(settings)
+	var files []string
+	for _, p := range problems {
+		files = append(files, p.Finding.Path)
+	}
+	a.Text = "put " + words.And(files...) + " back from a backup, or " + a.Text
+	if len(problems) == 1 && problems[0].Cause == damagedKubeconfig { // undoing an edit does not cure a bad certificate
+		a.Text = "undo any recent edit of the kubeconfig, " + a.Text
 	}
 	return a
 }
