@@ -150,3 +150,18 @@ func TestExplainMasksTheUsersOfAKubeconfig(t *testing.T) {
 		}
 	}
 }
+
+func TestExplainMasksATokenInAPath(t *testing.T) {
+	const path = "/" + clientPair + madeUpToken
+	line := failedKubelet + "invalid kubeconfig: invalid configuration: unable to read client-key " + path + " for me due to open " + path +
+		`: no such file or directory"` + "\n"
+	for _, format := range []string{"text", "json"} {
+		_, said := runWithInput(line, "explain", "-", "-o", format, "--root", t.TempDir())
+		if !strings.Contains(said, "is missing") || strings.Contains(said, madeUpToken[7:]) {
+			t.Errorf("want the error without the token:\n%s", said)
+		}
+	}
+	if _, said := runWithInput(line, "explain", "-", "--show-secrets", "--root", t.TempDir()); !strings.Contains(said, path+" is missing") {
+		t.Errorf("--show-secrets does not show the path:\n%s", said)
+	}
+}

@@ -159,7 +159,7 @@ func (o Options) maskValues(f *logscan.Finding) message.Values {
 		switch {
 		case name == message.FreeText && f.Effect == message.Skips && !o.ShowSecrets:
 			values[name] = secret.ManifestError(value)
-		case name == message.FreeText || !secret.IsValue(value):
+		case name == message.FreeText || f.Entry.MayQuoteSecret || !secret.IsValue(value):
 			values[name] = o.maskText(value, f.Pods...)
 		}
 	}
