@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/utils/set"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/page"
@@ -189,17 +191,18 @@ func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool)
 	return append(lines, describeFieldChanges(append(policyChanges, replaced...), showSecrets)...)
 }
 
-// replacedDevices returns those changes to the lists of registered devices that keep the length of a list. The facts of a node
-// miss them, because they only count the devices.
+// replacedDevices returns the changes in which a list of registered devices has both lost and gained a device. The facts of a
+// node do not show that, because they only count the devices.
 func replacedDevices(changes []kubelet.Change, old, now *kubelet.DeviceState) []kubelet.Change {
 	if old == nil || now == nil {
 		return nil
 	}
-	keepsLength := map[string]bool{} // by path
+	hasReplacement := map[string]bool{} // by path
 	for resource, ids := range old.RegisteredDevices {
-		keepsLength[fmt.Sprintf("RegisteredDevices[%q]", resource)] = len(ids) == len(now.RegisteredDevices[resource])
+		before, after := set.New(ids...), set.New(now.RegisteredDevices[resource]...)
+		hasReplacement[fmt.Sprintf("RegisteredDevices[%q]", resource)] = !after.IsSuperset(before) && !before.IsSuperset(after)
 	}
-	return slices.DeleteFunc(slices.Clone(changes), func(c kubelet.Change) bool { return !keepsLength[c.Path] })
+	return slices.DeleteFunc(slices.Clone(changes), func(c kubelet.Change) bool { return !hasReplacement[c.Path] })
 }
 
 // maxFieldValue is the length up to which a field's value is printed. A list of devices can be far longer.
