@@ -99,12 +99,20 @@ func (c *credentialReader) checkKubeconfig(facts kubeconfigFacts) {
 		hasOwnFault := path.Clean(file) == c.pathOf(node.ClientCertificate) && c.found.Faults[node.ClientCertificate] != ""
 		switch isAbsent := c.isMissing(file) || c.cannotExist(file); {
 		case !isAbsent, hasOwnFault:
-		case !secret.IsPath(file), secret.Text(file) != file: // a key or a token may have been pasted into the path
-			c.addBadFile(damaged)
-		default:
+		case c.mayName(file):
 			c.addBadFile(node.BadFile{Role: node.InKubeconfigRole, Path: path.Clean(file), Fault: node.FileMissing})
+		default:
+			c.addBadFile(damaged)
 		}
 	}
+}
+
+// mayName reports whether a path from the kubeconfig may be printed and stored. A key or a token may have been pasted into it.
+func (c *credentialReader) mayName(file string) bool {
+	if file == c.found.BadFile(node.ClientCARole).Path { // that path is already shown
+		return true
+	}
+	return secret.IsPath(file) && secret.Text(file) == file && !secret.EndsLikeToken(file)
 }
 
 // checkClientCertificate checks the certificate that the kubelet rotates. isNeeded is set if the kubelet has no other credentials.

@@ -15,7 +15,7 @@ import (
 // madeUpToken has the form of a bootstrap token.
 const madeUpToken = "abc123.0a1b2c3d4e5f6g7h"
 
-const undoEdit = "undo any recent edit of the kubeconfig, put /" + ownKubeconfig + " back from a backup, or get new"
+const undoEdit = "undo or correct that edit. Otherwise put /" + ownKubeconfig + " back from a backup, or get new"
 
 func withFirstLine(line string) nodeChange { return editKubeconfig("clusters: ", line+"\nclusters: ") }
 
@@ -120,12 +120,15 @@ func TestSecretInAPathOfTheKubeconfigStaysOnTheNode(t *testing.T) {
 	_, key := newKeyPair(t, time.Now())
 	_, encodedKey := encodedPair(t, time.Now())
 	secrets := map[string]string{
-		"an encoded key":  strings.TrimRight(encodedKey, "="),
-		"a longer key":    strings.Repeat(strings.TrimRight(encodedKey, "="), 2),
-		"a line of a key": strings.Split(key, "\n")[2],
-		"a token":         madeUpToken,
-		"an assignment":   " token=swordfish",
-		"a second word":   " swordfish",
+		"an encoded key":     strings.TrimRight(encodedKey, "="),
+		"a longer key":       strings.Repeat(strings.TrimRight(encodedKey, "="), 2),
+		"a line of a key":    strings.Split(key, "\n")[2],
+		"a token":            madeUpToken,
+		"a token of letters": "qwerty.uiopasdfghjklzxc",
+		"a UUID":             "-0f0f0f0f-0f0f-4f0f-8f0f-0123456789ab",
+		"a token inside":     madeUpToken + ".pem",
+		"an assignment":      " token=swordfish",
+		"a second word":      " swordfish",
 	}
 	for title, text := range secrets {
 		for _, before := range []string{"key", "/" + clientPair} {

@@ -185,6 +185,7 @@ func TestEachMissingFileIsNamedOnce(t *testing.T) {
 		"another spelling of it":        {[]nodeChange{withoutNodeFile(clientPair), withUser(pairInFiles(clientPair, "/"+clientPair))}, kubeadmsGuide},
 		"only that spelling":            {[]nodeChange{withoutNodeFile(clientPair), editKubeconfig("/pki/", "//pki/")}, "or correct"},
 		"the client CA file":            {[]nodeChange{withClientCAField("/" + clientCA), withAuthority("/" + clientCA)}, "another node"},
+		"that file with a random name":  {[]nodeChange{withClientCAField("/etc/7f3a9c2e1b.crt"), withAuthority("/etc/7f3a9c2e1b.crt")}, "another node"},
 		"that file with a second slash": {[]nodeChange{withClientCAField("/" + clientCA), withAuthority("//" + clientCA)}, "another node"},
 	} {
 		root := withKubelet(t, joinedNode(t, c.changes...), true)

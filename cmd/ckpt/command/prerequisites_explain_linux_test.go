@@ -164,4 +164,9 @@ func TestExplainMasksATokenInAPath(t *testing.T) {
 	if _, said := runWithInput(line, "explain", "-", "--show-secrets", "--root", t.TempDir()); !strings.Contains(said, path+" is missing") {
 		t.Errorf("--show-secrets does not show the path:\n%s", said)
 	}
+	const namedAfterHost = "/etc/k8sworker01.key"
+	line = strings.ReplaceAll(line, path, namedAfterHost)
+	if _, said := runWithInput(line, "explain", "-", "--root", t.TempDir()); !strings.Contains(said, namedAfterHost+" is missing") {
+		t.Errorf("an ordinary path is masked:\n%s", said)
+	}
 }

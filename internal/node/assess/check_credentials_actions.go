@@ -27,7 +27,7 @@ func (ch credentialCheck) renewingClient() Action {
 	}
 	a.Text = "put " + words.And(files...) + " back from a backup, or " + a.Text
 	if len(problems) == 1 && problems[0].Cause == damagedKubeconfig { // undoing an edit does not cure a bad certificate
-		a.Text = "undo any recent edit of the kubeconfig, " + a.Text
+		a.Text = "if the kubeconfig was edited recently, undo or correct that edit. Otherwise " + a.Text
 	}
 	return a
 }

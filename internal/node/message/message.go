@@ -61,8 +61,6 @@ type Entry struct {
 	DelaysEnd bool
 	// MayBeEviction is set if the kubelet uses the same words when it evicts a running pod.
 	MayBeEviction bool
-	// MayQuoteSecret is set if a key or a token may have been pasted into one of its values, so each is masked like free text.
-	MayQuoteSecret bool
 }
 
 // Say puts a message of this entry in plain words. It fills the template e.Says with the values found in the message,

@@ -20,10 +20,9 @@ var missingPrerequisite = Topic{Title: "A prerequisite is missing", Effect: Stop
 	Texts: []Text{"kubeconfig: stat {path}: no such file", "unable to read client-cert {path} for {} no such file",
 		"unable to load kubeconfig: invalid configuration: {} due to open {path}: no such file",
 		"invalid kubeconfig: invalid configuration: {} due to open {path}: no such file"},
-	Says:           "{path} is missing",
-	Cause:          "put the file back, correct its path, or get new credentials",
-	Rank:           Common,
-	MayQuoteSecret: true,
+	Says:  "{path} is missing",
+	Cause: "put the file back, correct its path, or get new credentials",
+	Rank:  Common,
 }, {
 	ID: "credential-unreadable",
 	// These texts match a line about a missing file that was cut before "no such file".

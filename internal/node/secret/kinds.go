@@ -159,6 +159,12 @@ func IsPath(text string) bool {
 // IsAbsolutePath reports whether text is a path that starts at the root, and nothing else.
 func IsAbsolutePath(text string) bool { return strings.HasPrefix(text, "/") && IsPath(text) }
 
+// tokenAtEnd matches a long word or the end of a UUID, at the end of a text.
+var tokenAtEnd = lazyregexp.New(`([[:alnum:]]{16}|-[[:xdigit:]]{12})$`)
+
+// EndsLikeToken reports whether a token may have been pasted at the end of a path. [IsID] and [Text] accept some tokens, such as a UUID.
+func EndsLikeToken(path string) bool { return tokenAtEnd().MatchString(path) }
+
 // IsHostName reports whether text can be the name of a node. Such a name never starts with a dash, so no command reads it as an
 // option.
 func IsHostName(text string) bool { return hostName().MatchString(text) }

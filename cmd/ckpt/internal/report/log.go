@@ -152,14 +152,15 @@ func (o Options) maskText(text string, known ...string) string {
 }
 
 // maskValues returns the variable parts of a log message, such as a path or an amount, with possible secrets masked. A
-// value that is a number, name or ID is kept, except in the part of a message that may be any text.
+// value that is a number, name or ID is kept, except in the part of a message that may be any text, and in a path that
+// may end with a token.
 func (o Options) maskValues(f *logscan.Finding) message.Values {
 	values := maps.Clone(f.Values)
 	for name, value := range values {
 		switch {
 		case name == message.FreeText && f.Effect == message.Skips && !o.ShowSecrets:
 			values[name] = secret.ManifestError(value)
-		case name == message.FreeText || f.Entry.MayQuoteSecret || !secret.IsValue(value):
+		case name == message.FreeText, !secret.IsValue(value), name == "path" && secret.EndsLikeToken(value):
 			values[name] = o.maskText(value, f.Pods...)
 		}
 	}
