@@ -50,17 +50,10 @@ func (c *credentialReader) hasJoined() bool {
 	return path.IsAbs(c.kubeconfig) && c.files.isDir(path.Dir(c.kubeconfig)) && c.files.isDir(c.dir)
 }
 
-// isMissing reports whether the kubelet will not find the file at an absolute path. A vendor's kubelet may see a directory that
-// ckpt does not, so a missing directory counts only on a node that has joined with kubeadm.
-func (c *credentialReader) isMissing(file string) bool {
-	_, err := c.files.stat(file)
+// isMissing reports whether the kubelet will not find a file, given ckpt's error in looking it up. A vendor's kubelet may see a
+// directory that ckpt does not, so a missing directory counts only on a node that has joined with kubeadm.
+func (c *credentialReader) isMissing(file string, err error) bool {
 	return input.IsAbsent(err) && (c.files.isDir(path.Dir(file)) || (c.usesKubeadm && c.hasJoined()))
-}
-
-// cannotExist reports whether no file can have this path, for example because a name in it is too long.
-func (c *credentialReader) cannotExist(file string) bool {
-	_, err := c.files.stat(file)
-	return input.ReasonOf(err) == input.BadPath
 }
 
 // checkClient checks the kubeconfig and the client certificate. A kubelet that can bootstrap writes a new kubeconfig if it needs one.
@@ -80,7 +73,8 @@ func (c *credentialReader) checkClient() {
 		c.found.MissingKubeconfig = secret.Path(c.kubeconfig)
 	}
 
-	// The search of the bytes finds the rotated certificate even in a kubeconfig that does not parse.
+	// A kubeconfig that does not parse has no facts.files, so ckpt also searches its text for the rotated certificate. If the user
+	// embeds a certificate, such a match is only a comment or an unused entry.
 	rotated := c.pathOf(node.ClientCertificate)
 	needsRotated := slices.Contains(facts.files, rotated) || (!facts.embedsCertificate && bytes.Contains(content, []byte(rotated)))
 	c.checkClientCertificate(needsRotated) // first, so that checkKubeconfig does not report the same file again
@@ -88,7 +82,7 @@ func (c *credentialReader) checkClient() {
 }
 
 func (c *credentialReader) checkKubeconfig(facts kubeconfigFacts) {
-	if c.refusesAsExpired(facts.expiry) {
+	if c.refusesAsExpired(facts.expiry) { // first, so that Credentials.HasExpired finds the expiry beside other damage
 		c.addBadFile(node.BadFile{Role: node.KubeconfigRole, Path: c.kubeconfig, Fault: node.FileExpired, Expiry: facts.expiry})
 	}
 	damaged := node.BadFile{Role: node.KubeconfigRole, Path: c.kubeconfig, Fault: node.FileDamaged}
@@ -96,8 +90,10 @@ func (c *credentialReader) checkKubeconfig(facts kubeconfigFacts) {
 		c.addBadFile(damaged)
 	}
 	for _, file := range facts.files {
+		_, err := c.files.stat(file)
+		isAbsent := c.isMissing(file, err) || input.ReasonOf(err) == input.BadPath // a pasted key can make a name too long
 		hasOwnFault := path.Clean(file) == c.pathOf(node.ClientCertificate) && c.found.Faults[node.ClientCertificate] != ""
-		switch isAbsent := c.isMissing(file) || c.cannotExist(file); {
+		switch {
 		case !isAbsent, hasOwnFault:
 		case c.mayName(file):
 			c.addBadFile(node.BadFile{Role: node.InKubeconfigRole, Path: path.Clean(file), Fault: node.FileMissing})
@@ -107,9 +103,9 @@ func (c *credentialReader) checkKubeconfig(facts kubeconfigFacts) {
 	}
 }
 
-// mayName reports whether a path from the kubeconfig may be printed and stored. A key or a token may have been pasted into it.
+// mayName reports whether a path from the kubeconfig is safe to print and store. It is not if a key or a token may be pasted into it.
 func (c *credentialReader) mayName(file string) bool {
-	if file == c.found.BadFile(node.ClientCARole).Path { // that path is already shown
+	if file == c.found.BadFile(node.ClientCARole).Path { // the client CA file's own finding prints this path
 		return true
 	}
 	return secret.IsPath(file) && secret.Text(file) == file && !secret.EndsLikeToken(file)
@@ -146,7 +142,7 @@ func (c *credentialReader) checkClientCA(file string) {
 	switch block, _ := pem.Decode(content); {
 	case err == nil && block == nil:
 		c.addBadFile(node.BadFile{Role: node.ClientCARole, Path: file, Fault: node.FileDamaged})
-	case c.isMissing(file):
+	case c.isMissing(file, err):
 		c.addBadFile(node.BadFile{Role: node.ClientCARole, Path: file, Fault: node.FileMissing})
 	}
 }

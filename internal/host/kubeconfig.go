@@ -100,8 +100,8 @@ type kubeconfigFacts struct {
 
 // examineKubeconfig checks a kubeconfig in the directory dir by client-go's rules. The result is zero for a file that is too large.
 //
-// hasBootstrapFlag is set if the kubelet has --bootstrap-kubeconfig. Such a kubelet uses its kubeconfig only if that gives it a
-// certificate that loads.
+// hasBootstrapFlag is set if the kubelet has --bootstrap-kubeconfig. Such a kubelet uses its kubeconfig only if the server is an
+// https URL, and the user has a certificate that loads.
 func examineKubeconfig(content []byte, dir string, hasBootstrapFlag bool) kubeconfigFacts {
 	if len(content) > config.MaxSize {
 		return kubeconfigFacts{}

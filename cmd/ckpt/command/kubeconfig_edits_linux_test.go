@@ -19,10 +19,6 @@ const undoEdit = "undo or correct that edit. Otherwise put /" + ownKubeconfig + 
 
 func withFirstLine(line string) nodeChange { return editKubeconfig("clusters: ", line+"\nclusters: ") }
 
-func withClusterMember(member string) nodeChange {
-	return editKubeconfig("server: ", member+", server: ")
-}
-
 func TestEditedKubeconfig(t *testing.T) {
 	const isDamaged = kubeconfigIsDamaged
 	canBootstrap, noBootstrapFlag, edit := withNodeFile(bootstrapFile, "{}"), withKubeletFlag("--bootstrap-kubeconfig="), editKubeconfig

@@ -47,8 +47,12 @@ func editKubeconfig(old, new string) nodeChange {
 	}
 }
 
+func withClusterMember(member string) nodeChange {
+	return editKubeconfig("server: ", member+", server: ")
+}
+
 func withAuthority(file string) nodeChange {
-	return editKubeconfig("server: ", "certificate-authority: "+file+", server: ")
+	return withClusterMember("certificate-authority: " + file)
 }
 
 func encodedPair(t *testing.T, expiry time.Time) (certificate, key string) {
@@ -96,7 +100,7 @@ func TestKubeconfig(t *testing.T) {
 	certificate, key := encodedPair(t, time.Now().Add(time.Hour))
 	certificateData, keyData := "client-certificate-data: "+certificate, "client-key-data: "+key
 	cutKey, token := withUser(certificateData+", "+keyData[:len("client-key-data: ")+120]), withUser("token: swordfish")
-	authorityData := edit("server: ", "certificate-authority-data: "+certificate+", server: ")
+	authorityData := withClusterMember("certificate-authority-data: " + certificate)
 	rotatedPair := pairInFiles(clientPair, clientPair)
 	aliases := "a: &a " + strings.Repeat("x", 4000) + ", b: [" + strings.Repeat("*a, ", 1000) + "]"
 	checkPrerequisites(t, map[string]prerequisiteCase{

@@ -159,10 +159,11 @@ func IsPath(text string) bool {
 // IsAbsolutePath reports whether text is a path that starts at the root, and nothing else.
 func IsAbsolutePath(text string) bool { return strings.HasPrefix(text, "/") && IsPath(text) }
 
-// tokenAtEnd matches a long word or the end of a UUID, at the end of a text.
+// tokenAtEnd matches the 16 secret characters of a bootstrap token, or the last group of a UUID.
 var tokenAtEnd = lazyregexp.New(`([[:alnum:]]{16}|-[[:xdigit:]]{12})$`)
 
-// EndsLikeToken reports whether a token may have been pasted at the end of a path. [IsID] and [Text] accept some tokens, such as a UUID.
+// EndsLikeToken reports whether a token may have been pasted at the end of a path. [IsID] and [Text] take some tokens,
+// such as a UUID, for harmless text.
 func EndsLikeToken(path string) bool { return tokenAtEnd().MatchString(path) }
 
 // IsHostName reports whether text can be the name of a node. Such a name never starts with a dash, so no command reads it as an

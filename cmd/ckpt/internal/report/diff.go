@@ -191,8 +191,8 @@ func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool)
 	return append(lines, describeFieldChanges(append(policyChanges, replaced...), showSecrets)...)
 }
 
-// replacedDevices returns the changes in which a list of registered devices has both lost and gained a device. The facts of a
-// node do not show that, because they only count the devices.
+// replacedDevices returns the changes in which a list of registered devices has both lost and gained a device. nodeFacts misses
+// such a change, because it only counts the devices.
 func replacedDevices(changes []kubelet.Change, old, now *kubelet.DeviceState) []kubelet.Change {
 	if old == nil || now == nil {
 		return nil

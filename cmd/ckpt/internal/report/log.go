@@ -152,8 +152,8 @@ func (o Options) maskText(text string, known ...string) string {
 }
 
 // maskValues returns the variable parts of a log message, such as a path or an amount, with possible secrets masked. A
-// value that is a number, name or ID is kept, except in the part of a message that may be any text, and in a path that
-// may end with a token.
+// value that is a number, name or ID is kept, except in the part of a message that may be any text. A path that ends like
+// a token is treated as such text too.
 func (o Options) maskValues(f *logscan.Finding) message.Values {
 	values := maps.Clone(f.Values)
 	for name, value := range values {
