@@ -139,8 +139,8 @@ func (s *Store) attributesOfOriginal(key string) fs.FileInfo {
 		return nil
 	}
 	path := s.Path(key[:at[0]])
-	info, err := s.fs.Stat(path)
-	if err != nil || !info.Mode().IsRegular() || !s.mayRead(path) {
+	info, err := s.statRegular(path)
+	if err != nil || !s.mayRead(path) {
 		return nil
 	}
 	return info
@@ -234,7 +234,7 @@ func (s *Store) writeSynced(path string, data []byte, like fs.FileInfo) error {
 		err = keepOwner(f, like)
 	}
 	if mode := s.modeLike(like); err == nil && mode != newMode {
-		err = s.fs.Chmod(path, mode)
+		err = s.chmod(f, path, mode)
 	}
 	if err == nil {
 		err = f.Sync()

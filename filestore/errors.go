@@ -63,7 +63,8 @@ func (e *LockedError) Error() string        { return fmt.Sprintf("%v: %q: %v", E
 func (e *LockedError) Is(target error) bool { return target == ErrLocked }
 func (e *LockedError) Unwrap() error        { return e.cause }
 
-// NotRegularError is returned if something other than a regular file, such as a directory or a link, has the name of a key.
+// NotRegularError is returned if something other than a regular file, such as a directory or a link, has the name of a key or
+// of its lock file.
 type NotRegularError struct {
 	Path string
 	Mode fs.FileMode

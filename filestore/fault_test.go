@@ -51,7 +51,7 @@ var faults = []faultfs.Rule{
 // mustSurface tells the calls whose failure means that something may not be on the disk.
 func mustSurface(c faultfs.Seen) bool {
 	switch c.Call {
-	case faultfs.Write, faultfs.Sync, faultfs.Close:
+	case faultfs.Write, faultfs.Chmod, faultfs.Sync, faultfs.Close:
 		return isTemp(c.Path)
 	case faultfs.SyncDir, faultfs.Stat:
 		return c.Path == storeDir

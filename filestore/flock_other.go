@@ -9,6 +9,9 @@ import (
 
 const dirsCanSync = true
 
+// lockFlags keep the open of a lock file from following a link, and from waiting for the other end of a pipe.
+const lockFlags = syscall.O_NOFOLLOW | syscall.O_NONBLOCK
+
 // flock reports whether it got the lock, without waiting.
 func flock(fd uintptr) (bool, error) {
 	err := syscall.Flock(int(fd), syscall.LOCK_EX|syscall.LOCK_NB)

@@ -9,6 +9,9 @@ import (
 // dirsCanSync is false: NTFS journals a rename by itself.
 const dirsCanSync = false
 
+// lockFlags is empty: Windows has no flag that refuses a link.
+const lockFlags = 0
+
 var lockFileEx = syscall.NewLazyDLL("kernel32.dll").NewProc("LockFileEx")
 
 // flock reports whether it got the lock, without waiting.

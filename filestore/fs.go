@@ -85,6 +85,14 @@ func asFile[F File](f F, err error) (File, error) {
 // closeQuietly closes a file and ignores the error. Use it only where no unsynced write can be lost.
 func closeQuietly(f File) { _ = f.Close() }
 
+// chmod sets the mode of f, which was created at path. It prefers the descriptor, because a link may have taken the file's place.
+func (s *Store) chmod(f File, path string, mode fs.FileMode) error {
+	if f, ok := f.(interface{ Chmod(fs.FileMode) error }); ok {
+		return f.Chmod(mode)
+	}
+	return s.fs.Chmod(path, mode)
+}
+
 // openDir opens the directory of the store, and makes it if somebody has removed it.
 func (s *Store) openDir() (File, error) {
 	d, err := s.fs.Open(s.dir)

@@ -108,19 +108,9 @@ var errNoLocks = errors.New("the file system does not support locks")
 // tryLock returns the locked file, or nil if another process has it.
 func (s *Store) tryLock(path string) (File, error) {
 	f, isReadOnly, err := s.openLockFile(path)
-	if errors.Is(err, fs.ErrNotExist) { // somebody has removed the directory
-		var d File
-		d, err = s.openDir()
-		if err == nil {
-			closeQuietly(d)
-			f, isReadOnly, err = s.openLockFile(path)
-		}
-	}
-	if err != nil {
+	if f == nil {
 		return nil, err
 	}
-	_ = s.fs.Chmod(path, 0o644) // overrides the umask; fails harmlessly if another user created the file
-
 	locked, err := s.lockOpenFile(f, path)
 	if locked {
 		return f, nil
@@ -133,15 +123,49 @@ func (s *Store) tryLock(path string) (File, error) {
 	return nil, err
 }
 
-// openLockFile opens the file for writing if it can, because NFSv4 grants an exclusive lock only then. Another user's file is opened
-// for reading, which is enough on other file systems.
+// openLockFile opens or creates a lock file. It returns neither a file nor an error if the holder of the lock has just removed it.
+//
+// A link is refused and left in place. If two processes each removed it, both could get the lock.
 func (s *Store) openLockFile(path string) (f File, isReadOnly bool, err error) {
-	f, err = s.fs.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
-	if !errors.Is(err, fs.ErrPermission) && !errors.Is(err, syscall.EROFS) {
-		return f, false, err
+	_, err = s.statRegular(path)
+	if other, ok := err.(*NotRegularError); ok && other.Mode&fs.ModeNamedPipe == 0 { // a pipe can be locked like a file
+		return nil, false, err
 	}
-	f, err = s.fs.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o644) // the holder may have removed the file meanwhile
-	return f, true, err
+	if err != nil {
+		if f, err = s.createLockFile(path); !errors.Is(err, fs.ErrExist) {
+			return f, false, err
+		}
+	}
+	// NFSv4 grants an exclusive lock only on a file that is open for writing. Another user's file is opened for reading, which is
+	// enough on other file systems.
+	f, err = s.fs.OpenFile(path, os.O_RDWR|lockFlags, 0)
+	isReadOnly = errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS)
+	if isReadOnly {
+		f, err = s.fs.OpenFile(path, os.O_RDONLY|lockFlags, 0)
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, false, nil
+	case errors.Is(err, syscall.ELOOP): // statRegular follows links on some file systems
+		return nil, false, &NotRegularError{path, fs.ModeSymlink}
+	}
+	return f, isReadOnly, err
+}
+
+// createLockFile creates a lock file that every user can open. Only a new file gets that mode, because an existing file may have a
+// second name.
+func (s *Store) createLockFile(path string) (File, error) {
+	const create, mode = os.O_RDWR | os.O_CREATE | os.O_EXCL, 0o644
+	f, err := s.fs.OpenFile(path, create, mode)
+	if errors.Is(err, fs.ErrNotExist) { // somebody has removed the directory
+		if err = s.makeDir(s.dir); err == nil {
+			f, err = s.fs.OpenFile(path, create, mode)
+		}
+	}
+	if err == nil {
+		_ = s.chmod(f, path, mode) // overrides the umask; the lock also works without that
+	}
+	return f, err
 }
 
 // lockOpenFile reports whether it has locked f while f was still at path.

@@ -263,3 +263,14 @@ func (i info) Mode() fs.FileMode  { return i.mode }
 func (i info) ModTime() time.Time { return time.Time{} }
 func (i info) IsDir() bool        { return i.mode.IsDir() }
 func (i info) Sys() any           { return nil }
+
+// Chmod sets the permissions of the file.
+func (h *file) Chmod(mode fs.FileMode) error {
+	n, err := h.use("chmod", always)
+	if err != nil {
+		return err
+	}
+	defer h.fs.mu.Unlock()
+	h.fs.do(Op{Kind: Chmod, Ino: h.ino, Name: h.base, Mode: n.mode&fs.ModeType | mode&fs.ModePerm})
+	return nil
+}

@@ -56,6 +56,14 @@ func (h *file) Truncate(size int64) error {
 	return h.do(Truncate, func() error { return h.File.Truncate(size) })
 }
 
+// Chmod may fail. It goes by the file's name if the inner file has no such method.
+func (h *file) Chmod(mode fs.FileMode) error {
+	if inner, ok := h.File.(interface{ Chmod(fs.FileMode) error }); ok {
+		return h.do(Chmod, func() error { return inner.Chmod(mode) })
+	}
+	return h.fs.Chmod(h.Name(), mode)
+}
+
 func (h *file) Stat() (info fs.FileInfo, err error) {
 	err = h.do(Stat, func() error {
 		info, err = h.File.Stat()
