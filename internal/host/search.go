@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -30,10 +31,18 @@ type search struct {
 	nodeParents map[string]bool // the directories of an archive above a node that was already yielded and removed
 	searched    int             // how many directories findNodesBelow has listed; see maxSearched
 	top         string          // where the search began, without links
+	// hasRootBelow has the results of hasNodeRootBelow. Without it, links between directories would multiply the work.
+	hasRootBelow map[subtree]bool
+}
+
+// subtree is a directory, by its path without links, and a number of levels below it.
+type subtree struct {
+	dir    string
+	levels int
 }
 
 func newSearch(opts Options) *search {
-	return &search{opts: opts, files: opts.plainFiles(), nodeParents: map[string]bool{}}
+	return &search{opts: opts, files: opts.plainFiles(), nodeParents: map[string]bool{}, hasRootBelow: map[subtree]bool{}}
 }
 
 // match is one result of a search: a node, the path of an archive that may hold nodes, or an error for something that
@@ -114,17 +123,28 @@ func (s *search) nodeOfStateFiles(dir string) (Options, bool) {
 
 // hasNodeRootBelow reports whether the root directory of a node lies below dir, at most levels directories down.
 func (s *search) hasNodeRootBelow(dir string, levels int) bool {
-	names, _ := s.files.Names(dir)
-	for _, name := range names {
-		child := path.Join(dir, name)
-		if _, isRoot := s.nodeAtRoot(child); isRoot {
-			return true
-		}
-		if levels > 1 && s.hasNodeRootBelow(child, levels-1) {
-			return true
-		}
+	if s.opts.Archive != nil && s.isLink(dir) { // in an archive, a path through a link is never the root of a node
+		return false
 	}
-	return false
+	realDir, err := s.files.Resolve(dir) // this fails in an archive, whose content changes while it is read
+	if found, isKnown := s.hasRootBelow[subtree{realDir, levels}]; isKnown {
+		return found
+	}
+	names, _ := s.files.Names(dir)
+	found := slices.ContainsFunc(names, func(name string) bool {
+		child := path.Join(dir, name)
+		_, isRoot := s.nodeAtRoot(child)
+		return isRoot || (levels > 1 && s.hasNodeRootBelow(child, levels-1))
+	})
+	if err == nil {
+		s.hasRootBelow[subtree{realDir, levels}] = found
+	}
+	return found
+}
+
+func (s *search) isLink(name string) bool {
+	info, err := s.files.Lstat(name)
+	return err == nil && info.Mode()&fs.ModeSymlink != 0
 }
 
 var systemDirs = []string{"etc", "proc", "run", "sys", "usr", "var"}
@@ -299,8 +319,7 @@ func (s *search) searchDir(dir string, depth int, parentIsSystemRoot bool) (foun
 	if dirNode, ok := s.nodeOfStateFiles(dir); ok {
 		return []match{{node: dirNode, dir: dir}}, true
 	}
-	info, err := s.files.Lstat(dir)
-	if isLink := err == nil && !info.IsDir(); isLink {
+	if s.isLink(dir) {
 		return s.checkLink(dir), false
 	}
 	found, hasNode = s.findNodesBelow(dir, depth+1)

@@ -16,7 +16,7 @@ type rootStep struct {
 
 // openRootStep opens dir as an os.Root, as the first step of a walk.
 func openRootStep(dir string) (step, error) {
-	root, err := os.OpenRoot(dir)
+	root, err := os.OpenRoot(dir + "/") // without the slash, a pipe would block
 	if err != nil {
 		return nil, err
 	}

@@ -38,19 +38,22 @@ func (d *Dir) recordDenial(err error) error {
 
 // OpenDir opens the directory that path names.
 func OpenDir(path string) (*Dir, error) {
-	return newDir(os.OpenRoot(path))
+	return newDir(os.OpenRoot(asDir(path)))
 }
 
 // OpenDirIn opens the directory path inside the directory root. Links cannot
 // leave root.
 func OpenDirIn(root, path string) (*Dir, error) {
-	outer, err := os.OpenRoot(root)
+	outer, err := os.OpenRoot(asDir(root))
 	if err != nil {
 		return nil, withoutPath(err)
 	}
 	defer outer.Close()
-	return newDir(outer.OpenRoot(path))
+	return newDir(outer.OpenRoot(asDir(path)))
 }
+
+// asDir returns a path that can only name a directory. OpenRoot needs that, because it would wait for the writer of a pipe.
+func asDir(path string) string { return path + "/" }
 
 // newDir wraps the results of an OpenRoot call. An error is returned without its path.
 func newDir(r *os.Root, err error) (*Dir, error) {

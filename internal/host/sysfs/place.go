@@ -29,7 +29,7 @@ func (r *reader) openAttributes(path string) attributeDir {
 	}
 	// The directory of all CPUs is kept open, because opening a path relative to it takes fewer system calls.
 	if rest, ok := strings.CutPrefix(path, cpuDir+"/"); ok && r.cpus != nil {
-		inner, err := r.cpus.OpenRoot(rest)
+		inner, err := r.cpus.OpenRoot(asDir(rest))
 		if err == nil {
 			return attributeDir{path: path, fsys: &Dir{inner, sysDir.denied}}
 		}
@@ -38,7 +38,7 @@ func (r *reader) openAttributes(path string) attributeDir {
 		}
 		// After any other error, as for a link that leaves the directory of the CPUs, try again from /sys.
 	}
-	inner, err := sysDir.root.OpenRoot(path)
+	inner, err := sysDir.root.OpenRoot(asDir(path))
 	if err != nil {
 		return attributeDir{path: path, err: sysDir.recordDenial(err)}
 	}

@@ -67,7 +67,7 @@ func newReader(sys, proc fs.FS) (r *reader, err error) {
 	r.UnusedMemory = memUnused(r.meminfo)
 	r.Machine.SystemZ = bytes.Contains(r.cpuinfo, []byte("IBM/S390"))
 	if d, ok := sys.(*Dir); ok {
-		r.cpus, _ = d.root.OpenRoot(cpuDir) // this is only a shortcut; without it, the CPUs are reached from /sys
+		r.cpus, _ = d.root.OpenRoot(asDir(cpuDir)) // this is only a shortcut; without it, the CPUs are reached from /sys
 	}
 	return r, nil
 }
