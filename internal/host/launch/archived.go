@@ -9,10 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
-var (
-	serviceName = lazyregexp.New(`^\w[-\w.:@\\]*$`)
-	versionText = lazyregexp.New(`^v1\.\d+\.\d+[-+.0-9A-Za-z]*$`)
-)
+var versionText = lazyregexp.New(`^v1\.\d+\.\d+[-+.0-9A-Za-z]*$`)
 
 // ownText lists the words that ckpt itself writes into Omitted and Deletion.By, apart from paths. Sanitise masks other words
 // in those fields, so a new phrase must be added here.
@@ -21,7 +18,7 @@ const ownText = "a drop-in of the kubelet's container, kubelet.service, the init
 // Sanitise makes r safe to use although it was read from an archive, which may come from anybody. It replaces stored
 // advice by ckpt's own wording, and checks or masks the names and paths that advice may quote.
 func (r *Result) Sanitise() {
-	if r.Service != "" && !serviceName().MatchString(r.Service) {
+	if r.Service != "" && !IsPlainUnitName(r.Service) {
 		r.Service = kubeletService
 	}
 	if !versionText().MatchString(r.Version) {

@@ -21,7 +21,12 @@ var (
 	mayLaunch = lazyregexp.New(`kube|k3s|rke2|k0s`)
 	// mustLaunch matches the names of services that are candidates even if ckpt cannot see how they start a kubelet.
 	mustLaunch = lazyregexp.New(`^(kubelet|k3s|k3s-agent|rke2-(agent|server)|k0sworker|snap\.kubelet\.daemon)(\.service)?$`)
+	// plainUnitName has the characters that systemd allows in the name of a unit, but no dash at the start.
+	plainUnitName = lazyregexp.New(`^[\w\\][-\w.:@\\]*$`)
 )
+
+// IsPlainUnitName reports whether name is safe to pass to systemctl, which could take another name for an option, a pattern or a path.
+func IsPlainUnitName(name string) bool { return plainUnitName().MatchString(name) }
 
 // maxServices limits how many services are examined, and also how many kubelet processes.
 const maxServices = 100
@@ -138,16 +143,16 @@ func servicesToExamine(units *systemd.Units, running []process, wanted func(name
 		names = append(names, kubeletService)
 	}
 	for _, p := range running {
-		if p.service != "" {
+		if IsPlainUnitName(p.service) {
 			names = collections.AppendUnique(names, p.service)
 		}
 	}
 	return names
 }
 
-// servicesNamed returns the names of the systemd services that wanted accepts.
+// servicesNamed returns the names of the systemd services that wanted accepts. It leaves out a name that is not plain.
 func servicesNamed(units *systemd.Units, wanted func(name string) bool) []string {
-	return slices.DeleteFunc(units.Services(), func(name string) bool { return !wanted(name) })
+	return slices.DeleteFunc(units.Services(), func(name string) bool { return !wanted(name) || !IsPlainUnitName(name) })
 }
 
 // standardTool matches the path of a program in /bin, /sbin, /usr/bin or /usr/sbin whose name has no dot, so not cleanup.sh.
