@@ -143,7 +143,7 @@ func (o *destination) writeFiles(cmd *cobra.Command, root string, files []rewrit
 		}
 		file.Old = orEmpty(existing.Bytes) // not nil, even for an empty file
 	}
-	if _, isStateFile := rewrite.KubeletDir(o.out); isStateFile {
+	if _, isStateFile := rewrite.KubeletDir("" /* root */, o.out); isStateFile {
 		return writeStateFiles(cmd.Context(), "" /* root */, files)
 	}
 	return rewrite.WriteOutput(file, o.dryRun)

@@ -301,11 +301,12 @@ func startsWithOtherStep(advice []assess.Action) bool {
 func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 	plan, steps := job.Plan, job.Steps
 	fix := report.Fix{
-		Assessment: plan.Assessment,
-		Undo:       o.undo,
-		DryRun:     o.dryRun,
-		Unlogged:   plan.Unlogged,
-		Impact:     job.Impact(),
+		Assessment:  plan.Assessment,
+		Undo:        o.undo,
+		DryRun:      o.dryRun,
+		Unlogged:    plan.Unlogged,
+		MissingDirs: plan.MissingDirs,
+		Impact:      job.Impact(),
 		// Refused hides the plan from the output. A plan that is refused only because restarting the kubelet is too risky
 		// is still shown, and jobErr then says what to do.
 		Refused: plan.Refused() && plan.Refusal != repair.RiskyRestart,

@@ -181,7 +181,7 @@ func (o *migrateOptions) undoCommand(files []*migratedFile) string {
 	path, isLogged := o.source.path, o.inPlace
 	if o.out != "" {
 		path = o.out
-		_, isLogged = rewrite.KubeletDir(o.out)
+		_, isLogged = rewrite.KubeletDir("" /* root */, o.out)
 	}
 	if !isLogged || !slices.ContainsFunc(files, (*migratedFile).staysWritten) {
 		return ""
@@ -213,7 +213,7 @@ func describeLosses(losses []migrate.Loss) (lines []string) {
 func (o *migrateOptions) noteOnNode(files []*migratedFile) string {
 	for _, f := range files {
 		// A kubelet's directory can be anywhere, so the name of the file decides.
-		if _, isStateFile := rewrite.KubeletDir(f.Out); !isStateFile || !f.staysWritten() {
+		if _, isStateFile := rewrite.KubeletDir("" /* root */, f.Out); !isStateFile || !f.staysWritten() {
 			continue
 		}
 		verify := "ckpt verify"
@@ -222,7 +222,7 @@ func (o *migrateOptions) noteOnNode(files []*migratedFile) string {
 		}
 		const note = "the node was not checked; before you start the kubelet, run"
 		if at, _, hasRoot := host.NodeOfFile(host.Options{}, f.Out); hasRoot && at.Root != "" {
-			return note + ": " + verify + " --root " + termtext.ShellWord(at.Root)
+			return note + ": " + verify + " --root " + termtext.ShellPath(at.Root)
 		}
 		return note + " on the node: sudo " + verify
 	}

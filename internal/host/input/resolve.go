@@ -25,21 +25,39 @@ func (r *Reader) Resolve(path string) (string, error) {
 	return resolved, nil
 }
 
+// Locate is like Resolve, with two differences. The directories on the path need not exist, and the result begins with r.Root as
+// it is spelled. Use it for a path that is printed or compared.
+func (r *Reader) Locate(path string) (located string, err error) {
+	switch {
+	case r.Archive != nil:
+		return r.Resolve(path)
+	case r.Root == "":
+		located, err = resolveUnrooted(path, fs.ModeDir)
+	default:
+		located, err = resolveBelow(r.Root, path, fs.ModeDir)
+	}
+	if err != nil {
+		return "", inRootError(path, err)
+	}
+	return located, nil
+}
+
 // resolveInRoot follows the links in path as if root were "/", and returns the real absolute path. The last component of
 // path need not exist. An empty root stands for the whole file system.
 func resolveInRoot(root, path string) (string, error) {
+	const regularFile = 0
 	if root == "" {
-		return resolveUnrooted(path)
+		return resolveUnrooted(path, regularFile)
 	}
-	realRoot, err := resolveUnrooted(root)
+	realRoot, err := resolveUnrooted(root, regularFile)
 	if err != nil {
 		return "", &rootError{root, err}
 	}
-	return resolveBelow(realRoot, path)
+	return resolveBelow(realRoot, path, regularFile)
 }
 
-// resolveUnrooted returns the absolute path that path leads to, without links. Its last component need not exist.
-func resolveUnrooted(path string) (string, error) {
+// resolveUnrooted returns the absolute path that path leads to, without links. For missingType, see resolveBelow.
+func resolveUnrooted(path string, missingType fs.FileMode) (string, error) {
 	if path != "" && !filepath.IsAbs(path) {
 		dir, err := os.Getwd()
 		if err != nil {
@@ -48,24 +66,23 @@ func resolveUnrooted(path string) (string, error) {
 		path = joinUncleaned(dir, path)
 	}
 	volume := filepath.VolumeName(path) // such as "C:" on Windows; empty elsewhere
-	return resolveBelow(volume+"/", path[len(volume):])
+	return resolveBelow(volume+"/", path[len(volume):], missingType)
 }
 
-// resolveBelow follows the links in path as if realRoot were "/", and returns the real absolute path. realRoot must be absolute
-// and free of links. The last component of path need not exist.
-func resolveBelow(realRoot, path string) (string, error) {
-	top, err := openTop(realRoot)
+// resolveBelow follows the links in path as if root were "/". The result begins with root, and has no links after that. A name
+// that does not exist is taken for an empty file or directory, as missingType says.
+func resolveBelow(root, path string, missingType fs.FileMode) (string, error) {
+	top, err := openTop(root)
 	if err != nil {
-		return "", &rootError{realRoot, err}
+		return "", &rootError{root, err}
 	}
-	// Every step that the walk derives from start is a stepWithPath too. If a name does not exist, that step sets nameMissing.
-	nameMissing := false
-	start := stepWithPath{step: top, path: filepath.Clean(realRoot), nameMissing: &nameMissing}
+	missing := &standIn{kind: missingType}
+	start := stepWithPath{step: top, path: filepath.Clean(root), missing: missing}
 	w := &walk{steps: []step{start}}
 	defer w.close()
 	if err := w.followPath(filepath.ToSlash(path)); err != nil {
-		if nameMissing {
-			// A directory on the path is missing. The walk treats a missing name as a file, so err would say "not a directory".
+		if missing.isUsed {
+			// A directory on the path is missing. If the walk has taken it for a file, err would say "not a directory".
 			return "", syscall.ENOENT
 		}
 		return "", err
@@ -73,26 +90,29 @@ func resolveBelow(realRoot, path string) (string, error) {
 	return w.currentStep().(stepWithPath).path, nil
 }
 
-// stepWithPath is a step that keeps track of its path, for Resolve. It treats a missing name as an empty file, so that
-// a path can be resolved before its file exists.
+// standIn describes what a walk finds in place of a name that does not exist.
+type standIn struct {
+	kind   fs.FileMode
+	isUsed bool
+}
+
+// stepWithPath is a step that keeps track of its path, for Resolve and Locate.
 type stepWithPath struct {
 	step
-	path        string
-	nameMissing *bool // shared by all steps of a walk; set once any of them has looked up a name that does not exist
+	path    string
+	missing *standIn // shared by all steps of a walk
 }
 
 // lookUpChild looks name up in this directory, and returns it together with its full path. If name does not exist, it
-// sets *s.nameMissing and returns an empty file instead of an error. That lets a path be resolved before its file is created.
+// returns the stand-in instead of an error. That lets a path be resolved before its file is created.
 func (s stepWithPath) lookUpChild(name string) (step, error) {
-	path := filepath.Join(s.path, name)
 	child, err := s.step.lookUpChild(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		*s.nameMissing = true
-		emptyFile := &archiveEntry{} // a step that exists only in memory
-		return stepWithPath{step: emptyFile, path: path, nameMissing: s.nameMissing}, nil
+		s.missing.isUsed = true
+		child, err = &archiveEntry{kind: s.missing.kind}, nil // a step that exists only in memory
 	}
 	if err != nil {
 		return nil, err
 	}
-	return stepWithPath{step: child, path: path, nameMissing: s.nameMissing}, nil
+	return stepWithPath{step: child, path: filepath.Join(s.path, name), missing: s.missing}, nil
 }

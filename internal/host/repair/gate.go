@@ -156,7 +156,7 @@ func (p *Plan) risksThatNeedNoConsent(phase Phase, interruptedRun *pending) (ris
 // the kubelet is down.
 func (j *Job) checkWritesCanBeMade(ctx context.Context) error {
 	dir := j.openDir()
-	if err := dir.Rehearse(j.Plan.Files); err != nil {
+	if err := dir.Rehearse(ctx, j.Plan.Files); err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	changed := dir.CheckUnchanged(j.Plan.Files)

@@ -3,13 +3,18 @@ package repair
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/kubeckpt/ckpt/filestore"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
+
+// maxPendingSize bounds the memory that a record takes once it is decoded. It leaves room for the UIDs of 25,000 pods.
+const maxPendingSize = 1 << 20
 
 // pending is the content of rewrite.Pending. It records that ckpt fix still has to start the kubelet.
 type pending struct {
@@ -44,7 +49,7 @@ func (p *pending) isWrittenUndo(dir *rewrite.Dir, only rewrite.Selection) bool {
 // readPending returns the record that an earlier run of ckpt fix left when it stopped the kubelet and did not get it up
 // again. It returns nil if there is no valid record, or if a kubelet has come up since the record was written.
 func readPending(kubelet rewrite.Kubelet) *pending {
-	stateDir := &input.Reader{Root: kubelet.Dir}
+	stateDir := &input.Reader{Root: kubelet.Dir, Limit: maxPendingSize}
 	file, err := stateDir.ReadFile(rewrite.Pending, nil)
 	if err != nil {
 		return nil
@@ -58,6 +63,7 @@ func readPending(kubelet rewrite.Kubelet) *pending {
 	if cameUpSince {
 		return nil
 	}
+	record.Dependents = slices.DeleteFunc(record.Dependents, func(name string) bool { return !launch.IsPlainUnitName(name) })
 	return &record
 }
 

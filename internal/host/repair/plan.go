@@ -97,6 +97,8 @@ type Plan struct {
 	Notes      []string
 	// Unlogged maps the path of a file to a backup that ckpt-fix.log does not list, which an undo cannot verify.
 	Unlogged map[string]string
+	// MissingDirs are those directories of the files in Unlogged that do not exist.
+	MissingDirs []string
 }
 
 // Item is one file in a plan as it is shown to the user: a file that changes, or a named one that stays as it is.

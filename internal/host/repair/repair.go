@@ -148,7 +148,7 @@ func (j *Job) Apply(ctx context.Context) error {
 	if !j.Needed() {
 		return nil
 	}
-	dir, err := os.Open(j.Plan.Dir)
+	dir, err := os.Open(j.Plan.Dir + "/") // with the slash, a pipe in its place is an error, and does not block
 	if err != nil {
 		return err
 	}
@@ -381,8 +381,8 @@ var replace = (*rewrite.Dir).Replace
 
 // openDir returns the plan's directory as a rewrite.Dir, with the job's root and boot mode.
 func (j *Job) openDir() *rewrite.Dir {
-	dir := rewrite.Open(j.Plan.Dir)
-	dir.Root, dir.Boot, dir.OldLogDir = j.Root, j.Boot, j.Plan.oldLogDir
+	dir := rewrite.Open(j.Root, j.Plan.Dir)
+	dir.Boot, dir.OldLogDir = j.Boot, j.Plan.oldLogDir
 	return dir
 }
 

@@ -134,7 +134,7 @@ func (j *Job) riskyStopError(now, stopped Plan) error {
 // stepsForChangedManifests says how to end the risks that changed manifests cause once the kubelet is stopped. It returns nil if
 // the stop puts no such pod at risk. Stopping the kubelet by hand would not help, because ckpt fix would then find the same risks.
 func stepsForChangedManifests(now, stopped Plan) (steps []string) {
-	quote := func(path string) string { return termtext.Sanitize(termtext.ShellWord(path)) }
+	quote := func(path string) string { return termtext.Sanitize(termtext.ShellPath(path)) }
 	risks := assess.NewRisks(stopped.Risks, now.Risks)
 	for _, m := range now.beforeStop.ChangedManifests {
 		isAboutPod := func(r assess.Risk) bool { return r.Kind == assess.AtAdmission && slices.Contains(r.Pods, m.Pod) }

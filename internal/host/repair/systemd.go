@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
@@ -266,6 +267,9 @@ func microseconds(value string) time.Duration {
 func unitProperties(ctx context.Context, unit, properties string) (map[string]string, error) {
 	args := []string{"show", "--property=" + properties}
 	if unit != "" {
+		if !launch.IsPlainUnitName(unit) { // systemd itself can name such a unit as a dependency, for example -.mount
+			return nil, fmt.Errorf("ckpt cannot ask systemctl about the unit %q, because its name would be read as an option or a pattern", unit)
+		}
 		args = append(args, unit)
 	}
 	out, err := runCommand(ctx, queryTimeout, "systemctl", args...)

@@ -54,6 +54,12 @@ func TestSystemdPhases(t *testing.T) {
 	}
 }
 
+func TestDependentWithTheNameOfAnOption(t *testing.T) {
+	if c, err := fakeSystemd(t, "RequiredBy=--made-up.service").Constraints(t.Context()); err == nil {
+		t.Errorf("got %+v, want an error", c)
+	}
+}
+
 func TestSystemdConstraints(t *testing.T) {
 	for properties, want := range map[string]string{
 		"UpheldBy=off.service RequiredBy=off.service":   "<nil> <nil> []",

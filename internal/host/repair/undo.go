@@ -31,9 +31,9 @@ func Undo(ctx context.Context, r Request, names []string) (Plan, error) {
 	} else if logDirs := r.logDirsOf(names); len(logDirs) > 0 {
 		plan.Dir, plan.oldLogDir = logDirs[0], logDirs[len(logDirs)-1]
 	}
-	dir := rewrite.Open(plan.Dir)
-	dir.Root, dir.OldLogDir = r.Where.Root, plan.oldLogDir
-	earlierRun := readPending(rewrite.Kubelet{Root: dir.Root, Dir: dir.Path})
+	dir := rewrite.Open(r.Where.Root, plan.Dir)
+	dir.OldLogDir = plan.oldLogDir
+	earlierRun := readPending(rewrite.Kubelet{Root: r.Where.Root, Dir: dir.Path})
 	if !r.finishesUndo(earlierRun, dir, only) {
 		plan.Files, err = dir.PlanUndo(only)
 		if err == nil && len(plan.Files) == 0 {
@@ -41,6 +41,11 @@ func Undo(ctx context.Context, r Request, names []string) (Plan, error) {
 		}
 		if err != nil {
 			return Plan{}, err
+		}
+	}
+	for file := range plan.Unlogged {
+		if _, err := os.Stat(filepath.Dir(file)); errors.Is(err, os.ErrNotExist) {
+			plan.MissingDirs = append(plan.MissingDirs, filepath.Dir(file))
 		}
 	}
 	for _, f := range plan.Files {

@@ -95,5 +95,5 @@ func kubeletDirOf(root, file string) (dir string, isStateFile bool) {
 	if err != nil {
 		return "", false
 	}
-	return rewrite.KubeletDir(filepath.Join(parent, name))
+	return rewrite.KubeletDir(root, filepath.Join(parent, name))
 }

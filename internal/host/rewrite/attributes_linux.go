@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"strings"
 	"syscall"
@@ -36,30 +37,30 @@ func checkNotProtected(path string) error {
 	return fmt.Errorf("%q is %s; first run sudo %s %s", path, state, command, termtext.ShellPath(path))
 }
 
-// copyAttributes copies the owner and the extended attributes of one file (from) to another (to). Those attributes include
-// the SELinux label and ACLs. A value that is already right is not set again, because setting it may be forbidden.
-func copyAttributes(from, to string) error {
-	var want, have syscall.Stat_t
-	if err := syscall.Stat(from, &want); err != nil {
-		return &os.PathError{Op: "stat", Path: from, Err: err}
+// copyAttributes gives the open file to the owner and the extended attributes of the file at the path from, which info describes.
+// Those attributes include the SELinux label and ACLs. A value that is already right is not set again, because setting it may be
+// forbidden.
+func copyAttributes(from string, info fs.FileInfo, to *os.File) error {
+	current, err := to.Stat()
+	if err != nil {
+		return err
 	}
-	if err := syscall.Stat(to, &have); err != nil {
-		return &os.PathError{Op: "stat", Path: to, Err: err}
-	}
+	want, have := info.Sys().(*syscall.Stat_t), current.Sys().(*syscall.Stat_t)
 	if want.Uid != have.Uid || want.Gid != have.Gid {
-		if err := os.Chown(to, int(want.Uid), int(want.Gid)); err != nil {
+		if err := to.Chown(int(want.Uid), int(want.Gid)); err != nil {
 			return fmt.Errorf("cannot keep the owner %d:%d of %q: %w", want.Uid, want.Gid, from, err)
 		}
 	}
-	if err := copyXattrs(from, to); err != nil {
+	if err := copyXattrs(from, int(to.Fd())); err != nil {
 		return fmt.Errorf("cannot keep the extended attributes of %q: %w", from, err)
 	}
 	return nil
 }
 
-// copyXattrs copies the extended attributes of one file to another. It does nothing if the file system has none.
-func copyXattrs(from, to string) error {
-	names, err := readWithGrowingBuffer(func(buf []byte) (int, error) { return syscall.Listxattr(from, buf) })
+// copyXattrs copies the extended attributes of the file at the path from to the descriptor to. It follows no link at from. It does
+// nothing if the file system has no extended attributes.
+func copyXattrs(from string, to int) error {
+	names, err := readWithGrowingBuffer(func(buf []byte) (int, error) { return unix.Llistxattr(from, buf) })
 	if errors.Is(err, errors.ErrUnsupported) {
 		return nil
 	}
@@ -81,21 +82,19 @@ func copyXattrs(from, to string) error {
 
 // copyXattr copies one extended attribute between files, unless the target has that value already or the source has
 // lost it.
-func copyXattr(from, to, name string) error {
-	get := func(path string) ([]byte, error) {
-		return readWithGrowingBuffer(func(buf []byte) (int, error) { return syscall.Getxattr(path, name, buf) })
-	}
-	want, err := get(from)
+func copyXattr(from string, to int, name string) error {
+	want, err := readWithGrowingBuffer(func(buf []byte) (int, error) { return unix.Lgetxattr(from, name, buf) })
 	if errors.Is(err, syscall.ENODATA) {
 		return nil // the attribute was removed after it was listed
 	}
 	if err != nil {
 		return err
 	}
-	if have, err := get(to); err == nil && bytes.Equal(have, want) {
+	have, err := readWithGrowingBuffer(func(buf []byte) (int, error) { return unix.Fgetxattr(to, name, buf) })
+	if err == nil && bytes.Equal(have, want) {
 		return nil
 	}
-	return syscall.Setxattr(to, name, want, 0)
+	return unix.Fsetxattr(to, name, want, 0)
 }
 
 // readWithGrowingBuffer returns the bytes that get, a system call such as getxattr, writes into its buffer. As long as get

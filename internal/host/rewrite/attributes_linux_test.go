@@ -1,7 +1,6 @@
 package rewrite
 
 import (
-	"errors"
 	"os"
 	"syscall"
 	"testing"
@@ -31,16 +30,6 @@ func TestAttributesAreKept(t *testing.T) {
 		buf := make([]byte, 99)
 		if n, err := syscall.Getxattr(path, attr, buf); err != nil || string(buf[:n]) != label {
 			t.Errorf("%s: %s is %q, %v", path, attr, buf[:max(n, 0)], err)
-		}
-	}
-}
-
-func TestCopyAttributesNamesTheMissingFile(t *testing.T) {
-	dir := t.TempDir()
-	missing := dir + "/missing"
-	for _, err := range []error{copyAttributes(dir, missing), copyAttributes(missing, dir)} {
-		if pathErr, ok := errors.AsType[*os.PathError](err); !ok || pathErr.Path != missing {
-			t.Errorf("got %v; want an error about %s", err, missing)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func connect(path string) error {
 
 // connectThroughProc connects fd to the socket at path, by an address whose length does not depend on the socket's directory.
 func connectThroughProc(fd int, path string) error {
-	dir, err := os.Open(filepath.Dir(path))
+	dir, err := os.OpenFile(filepath.Dir(path), os.O_RDONLY|syscall.O_DIRECTORY, 0) // a pipe would block without that flag
 	if err != nil {
 		return err
 	}

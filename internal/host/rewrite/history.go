@@ -2,7 +2,7 @@ package rewrite
 
 import (
 	"bytes"
-	"errors"
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/filestore"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // Selection has the paths of the files that an undo is limited to. An empty Selection stands for all files.
@@ -38,35 +38,40 @@ func (d *Dir) UnloggedBackups(only Selection) (map[string]string, error) {
 			paths = append(paths, filepath.Join(d.Path, f.Name))
 		}
 	}
-	store, err := d.store(backupDir(paths[0]), d.Path) // all state files have their backups in the same directory
+	dir := backupDir(paths[0]) // all state files have their backups in the same directory
+	names, err := d.files.list(dir)
 	if err != nil {
 		return nil, err
 	}
-	allBackups, err := store.Backups()
-	if err != nil {
-		return map[string]string{}, err
-	}
 	found := map[string]string{}
 	for _, path := range paths {
-		backups := backupsOf(filepath.Base(path), allBackups)
+		backups := backupsOf(filepath.Base(path), names)
 		if len(backups) == 0 {
 			continue
 		}
-		newest := backups[len(backups)-1]
-		saved, _ := store.Read(newest) // a backup that cannot be read is still worth naming
-		current, _ := d.readFile(path)
+		// The operator passes both paths to cp, which would follow their links out of the root.
+		file, fileErr := d.root.locate(path)
+		newest, backupErr := d.root.locate(filepath.Join(dir, backups[len(backups)-1]))
+		if err := cmp.Or(fileErr, backupErr); err != nil {
+			return nil, err
+		}
+		saved, _ := d.readFile(newest) // a backup that cannot be read is still worth naming
+		current, _ := d.readFile(file)
 		if !logsReplacementOf(entries, saved) && !bytes.Equal(saved, current) {
-			found[path] = store.Path(newest)
+			found[file] = newest
 		}
 	}
 	return found, nil
 }
 
-// backupsOf returns those of the file names in allBackups that are backups of the file with this base name, in the same order.
-func backupsOf(name string, allBackups []string) (backups []string) {
-	for _, backup := range allBackups {
-		if strings.HasPrefix(backup, name+BackupMark) {
-			backups = append(backups, backup)
+// backupTime matches what follows BackupMark in the name of a backup.
+var backupTime = lazyregexp.New(`^\d{8}T\d{6}Z(-\d+)?$`)
+
+// backupsOf returns those of the file names that are backups of the file with this base name, in the same order.
+func backupsOf(name string, names []string) (backups []string) {
+	for _, other := range names {
+		if time, ok := strings.CutPrefix(other, name+BackupMark); ok && backupTime().MatchString(time) {
+			backups = append(backups, other)
 		}
 	}
 	return backups
@@ -208,18 +213,17 @@ func (d *Dir) planUndoOfEntry(entry Entry, only Selection) ([]File, error) {
 // planUndoOf returns the write that would take back the logged change of one file. It returns nil if the file already has its
 // old content, because the change was never made or was reverted by hand. It fails if the file has changed since, or if its backup is gone.
 func (d *Dir) planUndoOf(change Change) (*File, error) {
-	path, err := resolveWithinRoot(d.Root, filepath.Join(d.Path, change.File)) // the log is untrusted input
+	path, err := d.root.resolve(filepath.Join(d.Path, change.File)) // the log is untrusted input
 	if err != nil {
 		return nil, err
 	}
 	oldHash, newHash := change.Was, change.Is
 	existedBefore := oldHash != ""
 	current, err := d.readFile(path)
-	missing := errors.Is(err, filestore.ErrKeyNotFound)
-	if err != nil && !missing {
+	if err != nil {
 		return nil, err
 	}
-	if missing && existedBefore {
+	if current == nil && existedBefore {
 		return nil, fmt.Errorf("%q was deleted after ckpt wrote it, so nothing was undone", path)
 	}
 	currentHash := ContentHash(current)
@@ -243,16 +247,13 @@ func (d *Dir) planUndoOf(change Change) (*File, error) {
 
 // readBackup searches the backups of the file at path for one whose content has the given SHA-256 hash, and returns that content.
 func (d *Dir) readBackup(path, hash string) ([]byte, error) {
-	store, err := d.store(backupDir(path), filepath.Dir(path))
+	dir := backupDir(path)
+	names, err := d.files.list(dir)
 	if err != nil {
 		return nil, err
 	}
-	allBackups, err := store.Backups()
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range slices.Backward(backupsOf(filepath.Base(path), allBackups)) {
-		if blob, err := store.Read(name); err == nil && ContentHash(blob) == hash {
+	for _, name := range slices.Backward(backupsOf(filepath.Base(path), names)) {
+		if blob, err := d.readFile(filepath.Join(dir, name)); err == nil && ContentHash(blob) == hash {
 			return blob, nil
 		}
 	}
@@ -261,7 +262,7 @@ func (d *Dir) readBackup(path, hash string) ([]byte, error) {
 
 // HasContent reports whether the file at path has the content with this [ContentHash].
 func (d *Dir) HasContent(path, hash string) bool {
-	path, err := resolveWithinRoot(d.Root, path)
+	path, err := d.root.resolve(path)
 	if err != nil {
 		return false
 	}

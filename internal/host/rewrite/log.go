@@ -11,9 +11,10 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
-	"github.com/kubeckpt/ckpt/filestore"
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
@@ -59,9 +60,10 @@ func LastFixOf(log []Entry, name string, current []byte) Change {
 // IsResealed reports whether ckpt fix --reseal wrote current, the content of the file with this base name. That need not be
 // the last change in the log, because an undo or a restoration can bring the content back.
 func IsResealed(log []Entry, name string, current []byte) bool {
+	hash := sync.OnceValue(func() string { return ContentHash(current) })
 	for _, entry := range log {
 		for _, change := range entry.Files {
-			if change.Resealed && filepath.Base(change.File) == name && change.Is == ContentHash(current) {
+			if change.Resealed && filepath.Base(change.File) == name && change.Is == hash() {
 				return true
 			}
 		}
@@ -85,7 +87,7 @@ func (d *Dir) logChanges(files []File) (unlog func(), err error) {
 	for path, files := range sorted.All(byLog) {
 		dir := d
 		if path != d.Path {
-			dir = &Dir{Path: path, Root: d.Root, store: d.store}
+			dir = &Dir{Path: path, root: d.root, files: d.files, store: d.store}
 		}
 		old, err := dir.addEntry(files)
 		if err != nil {
@@ -142,14 +144,11 @@ func (d *Dir) readLog() ([]Entry, error) {
 	return all, nil
 }
 
-// readLogIn returns the newest maxEntries entries of the log in dir. A missing log has none.
+// readLogIn returns the entries of the log in dir. A missing log has none.
 func (d *Dir) readLogIn(dir string) ([]Entry, error) {
-	blob, err := d.readFile(filepath.Join(dir, Log))
-	if errors.Is(err, filestore.ErrKeyNotFound) {
-		return nil, nil
-	}
-	all := ParseLog(blob)
-	return all[max(0, len(all)-maxEntries):], err
+	path := filepath.Join(dir, Log)
+	blob, err := d.files.read(path, input.MaxSize)
+	return ParseLog(blob), explainError(path, err)
 }
 
 // newEntry returns the line of the log for a change of these files.
@@ -166,18 +165,40 @@ func (d *Dir) newEntry(files []File) (Entry, error) {
 	return entry, nil
 }
 
-// ParseLog decodes the log's lines of JSON, and skips those that are invalid.
+// These limits bound the memory and the time that a log takes. The size alone does not, because a change can be as short as "{}".
+// A log that ckpt writes reaches maxLogSize before the other two.
+const (
+	maxLogSize    = 8 << 20
+	maxLogValues  = 500_000
+	maxLogChanges = 50_000
+)
+
+// ParseLog decodes the newest maxEntries of the log's lines of JSON, and returns them oldest first. It skips a line that is invalid,
+// or that would exceed the limits together with the newer lines.
 func ParseLog(log []byte) (all []Entry) {
-	for line := range bytes.Lines(log) {
+	log = log[max(0, len(log)-maxLogSize):]
+	valuesLeft, changesLeft := maxLogValues, maxLogChanges
+	for len(log) > 0 && len(all) < maxEntries {
+		start := bytes.LastIndexByte(log[:len(log)-1], '\n') + 1
+		line := log[start:]
+		log = log[:start]
+
+		values := 1 + bytes.Count(line, []byte(",")) // an estimate that needs no decoding
+		if values > valuesLeft {
+			continue
+		}
+		valuesLeft -= values
 		var e Entry
-		if json.Unmarshal(line, &e) == nil {
+		if json.Unmarshal(line, &e) == nil && len(e.Files) <= changesLeft {
+			changesLeft -= len(e.Files)
 			all = append(all, e)
 		}
 	}
+	slices.Reverse(all)
 	return all
 }
 
-// encodeLog returns the last maxEntries of the entries, as lines of JSON.
+// encodeLog returns the last maxEntries of the entries, as lines of JSON. It leaves out the oldest if they exceed maxLogSize.
 func encodeLog(all []Entry) (text []byte, err error) {
 	for _, e := range all[max(0, len(all)-maxEntries):] {
 		line, err := json.Marshal(e)
@@ -186,6 +207,12 @@ func encodeLog(all []Entry) (text []byte, err error) {
 		}
 		text = append(text, line...)
 		text = append(text, '\n')
+	}
+	for len(text) > maxLogSize {
+		_, text, _ = bytes.Cut(text, []byte("\n"))
+	}
+	if len(text) == 0 && len(all) > 0 {
+		return nil, errors.New("the change is too large for " + Log + "; name fewer files")
 	}
 	return text, nil
 }

@@ -25,9 +25,10 @@ func WriteOutput(f *File, dryRun bool) (err error) {
 	if err := checkMayWriteIn(dir); err != nil || dryRun {
 		return explainError(f.Path, err)
 	}
-	d := Dir{Path: dir, store: func(dir, originalsDir string) (*filestore.Store, error) {
+	d := Open("" /* root */, dir)
+	d.store = func(dir, originalsDir string) (*filestore.Store, error) {
 		return filestore.Open(outputFS{preservingFS: preservingFS{dir: originalsDir}}, dir)
-	}}
+	}
 	needsBackup := len(f.Old) > 0
 	return explainError(f.Path, d.replaceFile(f, needsBackup))
 }

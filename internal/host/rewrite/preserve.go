@@ -19,39 +19,57 @@ type preservingFS struct {
 	dir string
 }
 
-// Rename moves a temporary file, at the path from, to the path to. If the destination is a file in p.dir, or a backup of
-// such a file, the temporary file first gets the mode, owner and extended attributes of that file.
-func (p preservingFS) Rename(from, to string) error {
-	originalName, _, _ := strings.Cut(filepath.Base(to), BackupMark) // a backup is named FILE.ckpt-backup-TIME
-	if err := copyMetadata(filepath.Join(p.dir, originalName), from); err != nil {
-		return err
+// Open opens only a regular file or a directory. The store has checked the type, but a pod may have replaced the file since.
+func (preservingFS) Open(name string) (filestore.File, error) {
+	f, err := os.OpenFile(name, os.O_RDONLY|guardFlags, 0)
+	if err != nil {
+		return nil, err
 	}
-	return os.Rename(from, to)
+	if info, err := f.Stat(); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
+		f.Close()
+		return nil, &filestore.NotRegularError{Path: name, Mode: info.Mode()}
+	}
+	return f, nil
 }
 
-// copyMetadata gives the file at path the mode, owner and extended attributes of original, and syncs it. It does
-// nothing if original does not exist.
-func copyMetadata(original, path string) error {
-	info, err := os.Stat(original)
+// OpenFile returns a newFile for the store's temporary file, whose name is .KEY.tmp.
+func (p preservingFS) OpenFile(name string, flag int, perm fs.FileMode) (filestore.File, error) {
+	f, err := os.OpenFile(name, flag, perm)
+	if err != nil {
+		return nil, err
+	}
+	key, isTemporary := strings.CutSuffix(strings.TrimPrefix(filepath.Base(name), "."), ".tmp")
+	if !isTemporary {
+		return f, nil
+	}
+	originalName, _, _ := strings.Cut(key, BackupMark) // a backup is named FILE.ckpt-backup-TIME
+	return newFile{File: f, original: filepath.Join(p.dir, originalName)}, nil
+}
+
+// newFile is a file that has just been created, and is to look like the file at the path original.
+type newFile struct {
+	*os.File
+	original string
+}
+
+// Sync first gives the file the mode, owner and extended attributes of its original, if that exists. It uses only the descriptor,
+// because a link may have taken the new file's place.
+func (f newFile) Sync() error {
+	info, err := os.Lstat(f.original)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return f.File.Sync()
 	}
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(path, os.O_RDWR, 0)
-	if err != nil {
+	if !info.Mode().IsRegular() {
+		return &filestore.NotRegularError{Path: f.original, Mode: info.Mode()}
+	}
+	if err := copyAttributes(f.original, info, f.File); err != nil {
 		return err
 	}
-	err = copyAttributes(original, path)
-	if err == nil {
-		err = f.Chmod(info.Mode()) // this comes second, because a change of owner clears the setuid and setgid bits
+	if err := f.Chmod(info.Mode()); err != nil { // this comes second, because a change of owner clears the setuid and setgid bits
+		return err
 	}
-	if err == nil {
-		err = f.Sync()
-	}
-	if cerr := f.Close(); err == nil {
-		err = cerr
-	}
-	return err
+	return f.File.Sync()
 }

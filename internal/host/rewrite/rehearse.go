@@ -8,8 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-
-	"github.com/kubeckpt/ckpt/filestore"
 )
 
 // trialSuffix ends the names of the files that Rehearse writes. If a crash leaves one behind, the next run removes it.
@@ -46,14 +44,7 @@ func (d *Dir) CheckAccess(files []File) error {
 // CheckLocks returns an error if files in the directory cannot be locked. Without this check, a failed change would leave its lock
 // file behind. The lock that CheckLocks tries protects nothing, so its file can be removed.
 func (d *Dir) CheckLocks(ctx context.Context) error {
-	store, err := d.store(d.Path, d.Path)
-	if err != nil {
-		return err
-	}
-	unlock, err := store.Lock(ctx, "ckpt-trial")
-	if err == nil {
-		unlock()
-	}
+	err := d.tryLock(ctx, filepath.Join(d.Path, "ckpt-trial"))
 	if failure, ok := errors.AsType[*fs.PathError](err); ok && failure.Op == "lock" {
 		_ = os.Remove(failure.Path)
 		return explainError(d.Path, failure.Err)
@@ -73,9 +64,10 @@ func (d *Dir) CheckUnchanged(files []File) error {
 
 // Rehearse returns an error if [Dir.Replace] would be unable to write the files now. It writes all that Replace would, under
 // other names, and removes it again. So it finds a full disk, a read-only directory, and an owner or label that cannot be kept.
+// It also takes and releases the lock of each file and each log.
 //
 // Unlike Replace, it does not check whether a kubelet is running, or whether a file has changed since it was read.
-func (d *Dir) Rehearse(files []File) error {
+func (d *Dir) Rehearse(ctx context.Context, files []File) error {
 	if err := d.CheckAttributes(files); err != nil {
 		return err
 	}
@@ -91,7 +83,28 @@ func (d *Dir) Rehearse(files []File) error {
 			return explainError(trial.original, err)
 		}
 	}
+	for _, f := range files {
+		for _, path := range []string{f.Path, filepath.Join(cmp.Or(f.LogDir, d.Path), Log)} {
+			if err := d.tryLock(ctx, path); err != nil {
+				return explainError(path, err)
+			}
+		}
+	}
 	return nil
+}
+
+// tryLock takes the lock that a change of the file at path needs, and releases it.
+func (d *Dir) tryLock(ctx context.Context, path string) error {
+	dir, name := filepath.Split(path)
+	store, err := d.store(dir, dir)
+	if err != nil {
+		return err
+	}
+	unlock, err := store.Lock(ctx, name)
+	if err == nil {
+		unlock()
+	}
+	return err
 }
 
 // trialFiles returns a stand-in for everything that replacing the files would write: first the new log, and then the new
@@ -111,7 +124,7 @@ func (d *Dir) trialFiles(files []File) ([]trialFile, error) {
 	}
 	trials := []trialFile{{dir: d.Path, original: filepath.Join(d.Path, Log), content: log}}
 	for _, f := range files {
-		if _, err := d.readFile(f.Path); err != nil && !errors.Is(err, filestore.ErrKeyNotFound) {
+		if _, err := d.readFile(f.Path); err != nil {
 			return nil, err
 		}
 		trials = append(trials,
@@ -146,8 +159,5 @@ func (t trialFile) write() error {
 		return err
 	}
 	_, err = f.Write(t.content)
-	if err := cmp.Or(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return copyMetadata(t.original, t.path())
+	return cmp.Or(err, newFile{File: f, original: t.original}.Sync(), f.Close())
 }

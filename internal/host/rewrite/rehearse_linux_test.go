@@ -32,7 +32,7 @@ func TestRehearsalLeavesNothingBehind(t *testing.T) {
 	if err := os.WriteFile(trialFile{dir: d.Path, original: files[0].Path}.path(), []byte("from a crash"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := d.Rehearse(files); err != nil {
+	if err := d.Rehearse(t.Context(), files); err != nil {
 		t.Fatal(err)
 	}
 	if got := namesBelow(t, d.Path); !slices.Equal(got, want) {
@@ -71,7 +71,7 @@ func TestRehearsalFindsWhatStopsAWrite(t *testing.T) {
 				}
 			})
 			before, want := namesBelow(t, d.Path), strings.ReplaceAll(c.want, "$0", target)
-			if err := d.Rehearse(files); err == nil || !strings.Contains(err.Error(), want) {
+			if err := d.Rehearse(t.Context(), files); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("the rehearsal ends with %v, want an error with %q", err, want)
 			}
 			if after := namesBelow(t, d.Path); !slices.Equal(after, before) {

@@ -79,22 +79,25 @@ type Cost struct {
 // or that of a file that the user has named.
 type Dir struct {
 	Path string
-	Root string // the root directory of its node, or "" for this machine
-	Boot bool   // marks changes in the log as made by ckpt fix --boot
+	Boot bool // marks changes in the log as made by ckpt fix --boot
 	// OldLogDir is where earlier builds may have kept a second log, such as device-plugins. It may be empty.
 	OldLogDir string
 
-	// store opens the store in dir. Files written there get the attributes of their originals in originalsDir.
+	root  nodeRoot
+	files source
+	// store opens the store in dir, and creates dir if needed, so it is only for writes. Files written there get the attributes of
+	// their originals in originalsDir.
 	store func(dir, originalsDir string) (*filestore.Store, error)
 }
 
-// Open returns a Dir that keeps its log in the directory path. It does not touch the disk.
-func Open(path string) *Dir {
+// Open returns a Dir that keeps its log in the directory path. root is the root directory of its node, or "" for this machine.
+// Open does not touch the disk.
+func Open(root, path string) *Dir {
 	openStore := func(dir, originalsDir string) (*filestore.Store, error) {
 		// Each file that is written in dir gets the mode, owner and attributes of its original in originalsDir.
 		return filestore.Open(preservingFS{dir: originalsDir}, dir)
 	}
-	return &Dir{Path: path, store: openStore}
+	return &Dir{Path: path, root: nodeRoot(root), files: nodeRoot(root), store: openStore}
 }
 
 // Replace logs the change, and then replaces all files or, if that fails, none. It sets the Backup of each File, and
@@ -128,7 +131,7 @@ func (d *Dir) Replace(files []File) error {
 func (d *Dir) checkWritten(files []File) error {
 	for _, f := range files {
 		current, err := d.readFile(f.Path)
-		if err != nil && !errors.Is(err, filestore.ErrKeyNotFound) {
+		if err != nil {
 			return err
 		}
 		if ContentHash(current) != ContentHash(f.New) { // unlike bytes.Equal, this tells a missing file from an empty one
@@ -141,8 +144,8 @@ func (d *Dir) checkWritten(files []File) error {
 // replaceFile backs up one file if needsBackup is set, and writes its new content. It sets f.Backup and f.Written. It fails if the
 // file no longer contains f.Old, or if its kubelet is running.
 func (d *Dir) replaceFile(f *File, needsBackup bool) error {
-	if kubeletDir, isStateFile := KubeletDir(f.Path); isStateFile {
-		owner := Kubelet{Root: d.Root, Dir: kubeletDir}
+	if kubeletDir, isStateFile := KubeletDir(string(d.root), f.Path); isStateFile {
+		owner := Kubelet{Root: string(d.root), Dir: kubeletDir}
 		if _, err := owner.checkNotRunning(); err != nil {
 			return err
 		}
@@ -237,19 +240,10 @@ func backupDir(path string) string {
 	return dir
 }
 
-// readFile reads a file through the store of its directory. A missing one gives filestore.ErrKeyNotFound.
-func (d *Dir) readFile(path string) ([]byte, error) {
-	s, err := d.store(filepath.Dir(path), filepath.Dir(path))
-	if err != nil {
-		return nil, err
-	}
-	blob, err := s.Read(filepath.Base(path))
-	return blob, explainError(path, err)
-}
-
 // explainError turns an error in reading or writing the file at path into a message for the user. The message names the
 // file once, and says what to do if that is known. It returns nil if err is nil.
 func explainError(path string, err error) error {
+	notRegular, isNotRegular := errors.AsType[*filestore.NotRegularError](err)
 	switch {
 	case err == nil:
 		return nil
@@ -257,6 +251,8 @@ func explainError(path string, err error) error {
 		return fmt.Errorf("%q has changed since it was read; repeat your ckpt command", path)
 	case errors.Is(err, syscall.EACCES):
 		return fmt.Errorf("%q: %w; try again with sudo", path, syscall.EACCES)
+	case isNotRegular && filepath.Ext(notRegular.Path) == ".lck":
+		return fmt.Errorf("ckpt needs the lock file %q, but that is not a regular file; remove it, and repeat your ckpt command", notRegular.Path)
 	case strings.Contains(err.Error(), path):
 		return err
 	}

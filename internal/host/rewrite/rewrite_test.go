@@ -24,7 +24,7 @@ import (
 // newStateDir makes files with the content "old", and returns them to be replaced by "new".
 func newStateDir(t *testing.T, names ...string) (d *Dir, files []File) {
 	t.Helper()
-	d = Open(t.TempDir())
+	d = Open("", t.TempDir())
 	for _, name := range names {
 		path := filepath.Join(d.Path, name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte("old"), 0o600), os.Chmod(path, 0o640)); err != nil {
@@ -191,7 +191,26 @@ func fresh(t *testing.T) *crashfs.FS {
 
 // on returns the directory of these files, as fs has it.
 func on(fs afero.Fs) *Dir {
-	return &Dir{Path: "/s", store: func(dir, _ string) (*filestore.Store, error) { return filestore.Open(fs, dir) }}
+	return &Dir{Path: "/s", files: simulated{fs}, store: func(dir, _ string) (*filestore.Store, error) { return filestore.Open(fs, dir) }}
+}
+
+// simulated reads a file system in memory.
+type simulated struct{ afero.Fs }
+
+func (s simulated) read(path string, _ int64) ([]byte, error) {
+	content, err := afero.ReadFile(s, path)
+	if os.IsNotExist(err) {
+		return nil, nil
+	}
+	return content, err
+}
+
+func (s simulated) list(dir string) (names []string, err error) {
+	infos, err := afero.ReadDir(s, dir)
+	for _, info := range infos {
+		names = append(names, info.Name())
+	}
+	return names, err
 }
 
 // todo returns the files that are still old. Each is old or new.

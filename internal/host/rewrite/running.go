@@ -13,7 +13,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
-	"github.com/kubeckpt/ckpt/internal/host/launch"
 	"github.com/kubeckpt/ckpt/internal/host/podresources"
 	"github.com/kubeckpt/ckpt/internal/node"
 )
@@ -26,7 +25,7 @@ var restartDelay = 20 * time.Second
 // cannot be determined. root is that of the node. After a recent failure of the kubelet it waits to see whether a
 // restart follows, and calls onWait repeatedly meanwhile.
 func CheckStopped(ctx context.Context, root, path string, onWait func()) error {
-	dir, isStateFile := KubeletDir(path)
+	dir, isStateFile := KubeletDir(root, path)
 	if !isStateFile {
 		return nil
 	}
@@ -63,10 +62,10 @@ func restartMayFollow(failedStart time.Time) bool {
 }
 
 // KubeletDir returns the directory of the kubelet that keeps a file at path. ok is false unless the path, or the
-// target of its links, ends in the name of a state file.
-func KubeletDir(path string) (dir string, ok bool) {
+// target of its links, ends in the name of a state file. No link is followed out of root, which may be "".
+func KubeletDir(root, path string) (dir string, ok bool) {
 	candidates := []string{path}
-	if linkTarget, err := filepath.EvalSymlinks(path); err == nil {
+	if linkTarget, err := nodeRoot(root).locate(path); err == nil {
 		candidates = append(candidates, linkTarget)
 	}
 	for _, candidate := range candidates {
@@ -78,45 +77,6 @@ func KubeletDir(path string) (dir string, ok bool) {
 		}
 	}
 	return "", false
-}
-
-// findKubeletPID returns the ID of a kubelet process whose --root-dir is dir, or "" if no such process is visible. Looking
-// at sockets alone would miss a kubelet early in its start, or one whose sockets a mount hides.
-//
-// dir may belong to a node that is mounted below another directory, such as /host. So the function searches the "proc"
-// subdirectory of dir and of every directory above it.
-func findKubeletPID(dir string) string {
-	dirInfo, err := os.Stat(dir)
-	if err != nil {
-		return ""
-	}
-	for root := dir; ; root = filepath.Dir(root) {
-		entries, _ := os.ReadDir(filepath.Join(root, "proc"))
-		for _, entry := range entries {
-			pid := entry.Name()
-			isProcess := pid[0] >= '0' && pid[0] <= '9'
-			if isProcess && isKubeletOf(filepath.Join(root, "proc", pid), dirInfo) {
-				return pid
-			}
-		}
-		if reachedTop := root == filepath.Dir(root); reachedTop {
-			return ""
-		}
-	}
-}
-
-// isKubeletOf reports whether the process with the directory procDir, such as /proc/123, is a kubelet whose --root-dir is
-// stateDir. It compares the directories and not their paths, because the kubelet may see other mounts than this process.
-func isKubeletOf(procDir string, stateDir fs.FileInfo) bool {
-	exe, _ := os.Readlink(filepath.Join(procDir, "exe"))
-	if !launch.IsKubeletBinary(exe) {
-		return false
-	}
-	cmdline, _ := os.ReadFile(filepath.Join(procDir, "cmdline"))
-	rootDir := launch.StateDir(strings.Split(string(cmdline), "\x00"))
-	// The kernel has to follow the link /proc/PID/root, so filepath.Join must not clean this path.
-	rootDirInfo, err := os.Stat(procDir + "/root/" + rootDir)
-	return err == nil && os.SameFile(stateDir, rootDirInfo)
 }
 
 // Kubelet finds out from sockets and processes whether one kubelet runs. Dir is that kubelet's directory as this
@@ -131,28 +91,10 @@ var sockets = [...]string{podsSocket, devicesSocket}
 // defaultDir is the kubelet's default --root-dir. The device manager's socket is below it even if --root-dir is different.
 const defaultDir = node.StateDir
 
-// resolveWithinRoot follows the links in path as if root were "/", so that none can lead out of it. path and the result both
-// include root as their prefix; a path outside root is an error. If root is "", path is returned as it is.
-func resolveWithinRoot(root, path string) (string, error) {
-	if root == "" {
-		return path, nil
-	}
-	reader := &input.Reader{Root: root}
-	realRoot, err := reader.Resolve("/")
-	if err != nil {
-		return "", err
-	}
-	relative, err := filepath.Rel(realRoot, path)
-	if err != nil || !filepath.IsLocal(relative) {
-		return "", fmt.Errorf("%q is outside %q", path, root)
-	}
-	return reader.Resolve(relative)
-}
-
 // probeSocket connects to a socket below k.Dir, and hangs up. The error is nil if something listens. made is the socket's
 // modification time, or zero if the socket does not exist.
 func (k Kubelet) probeSocket(socket string) (made time.Time, err error) {
-	path, err := resolveWithinRoot(k.Root, k.Dir+socket)
+	path, err := nodeRoot(k.Root).resolve(k.Dir + socket)
 	if err != nil {
 		return made, err
 	}

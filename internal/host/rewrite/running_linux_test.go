@@ -147,7 +147,7 @@ func TestNothingBeside(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir, _ := os.Getwd()
-	err := Open(dir).Replace([]File{{Path: filepath.Join(dir, "cpu_manager_state"), Old: []byte("old"), New: []byte("new")}})
+	err := Open("", dir).Replace([]File{{Path: filepath.Join(dir, "cpu_manager_state"), Old: []byte("old"), New: []byte("new")}})
 	if err == nil || !strings.Contains(err.Error(), "a kubelet listens at ") {
 		t.Errorf("got %v", err)
 	}
@@ -236,7 +236,7 @@ func TestKubeletDirOfMissingFileIgnoresWorkingDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Chdir(workDir)
-	if dir, ok := KubeletDir(t.TempDir() + "/missing"); ok {
+	if dir, ok := KubeletDir("", t.TempDir()+"/missing"); ok {
 		t.Errorf("a missing file of another name belongs to the kubelet in %s", dir)
 	}
 }

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -38,6 +39,8 @@ type Fix struct {
 	Err             error // why the fix did not finish
 	// Unlogged maps the path of a file to a backup that ckpt-fix.log does not list. An undo does not restore such backups.
 	Unlogged map[string]string
+	// MissingDirs are those directories of the files in Unlogged that do not exist.
+	MissingDirs []string
 	// Impact says what may go wrong when the kubelet starts with the planned files. It need not repeat the losses in
 	// Assessment, which WritePlan adds itself.
 	Impact []string
@@ -244,10 +247,13 @@ func (f *Fix) addImpact(rows *output.Rows, node *assess.Fix) {
 func (f *Fix) writeUndoProblems(p *page.Page) {
 	// Unlogged maps the path of a file to a backup that ckpt-fix.log does not list.
 	for path, backup := range sorted.All(f.Unlogged) {
-		paths := termtext.ShellWord(backup) + " " + termtext.ShellWord(path)
+		restore := "sudo cp -p " + termtext.ShellWord(backup) + " " + termtext.ShellWord(path)
+		if dir := filepath.Dir(path); slices.Contains(f.MissingDirs, dir) {
+			restore = "sudo mkdir -p " + termtext.ShellWord(dir) + " && " + restore
+		}
 		p.Answer(page.Bad, "Nothing was undone: "+path+" has a backup that ckpt-fix.log does not list.",
 			page.Row{Label: "note", Text: "the file may have changed since the backup; compare the two with ckpt diff"},
-			page.Row{Label: "next", Text: "to restore the backup, stop the kubelet and run: sudo cp -p " + paths})
+			page.Row{Label: "next", Text: "to restore the backup, stop the kubelet and run: " + restore})
 	}
 	if !f.Undo || f.Files != nil || len(f.Unlogged) > 0 {
 		return
