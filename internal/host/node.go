@@ -168,7 +168,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.opts.beforeStop, _ = ctx.Value(beforeStopKey{}).(*node.Snapshot)
 	line := r.readLaunch()
 	r.snap.Input.Previous = r.snap.Kubelet.Minor()
-	r.snap.HostDir = r.hostDir()
+	r.snap.Root, r.snap.HostDir = r.opts.Root, r.hostPath(r.snap.Dir)
 	r.recallKubelet()
 	// Live and SOS are independent: an sos report that includes /proc/self gets both, although it is a copy. Code that must
 	// rule out such a report has to test SOS too.
@@ -197,6 +197,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	}
 	r.snap.ReservedCgroups = recordOrReplay(r, &r.facts.Cgroups, cgroupReader{r.snap, r.files, r.opts}.readReservedCgroups)
 	r.snap.UserNamespaces = recordOrReplay(r, &r.facts.UserNamespaces, r.readUserNamespaces)
+	r.findLinkedPaths()
 	r.readPrerequisites()
 	r.readAcceptedLosses()
 	r.readResealed()
@@ -258,21 +259,6 @@ func (r *reader) chooseReleases() (err error) {
 		return nil
 	}
 	return err
-}
-
-// hostDir returns the path at which this process reaches the kubelet's directory.
-func (r *reader) hostDir() string {
-	if r.opts.Root == "" {
-		return r.snap.Dir
-	}
-	// Links are resolved inside the node's root, because an absolute link would lead this process out of that root.
-	resolved, err := r.files.resolve(r.snap.Dir)
-	if err != nil { // for example, the node is in an archive, or a directory on the path is missing
-		return filepath.Join(r.opts.Root, r.files.pathInRoot(r.snap.Dir))
-	}
-	// The result appears in messages, so it begins with the root as the user has spelled it.
-	resolvedRoot, _ := r.files.root.Resolve("/")
-	return filepath.Join(r.opts.Root, strings.TrimPrefix(resolved, resolvedRoot))
 }
 
 // Current and Next stand for releases that depend on the node: the installed release, and the release after it.

@@ -7,7 +7,9 @@
 package node
 
 import (
+	"cmp"
 	"maps"
+	"path"
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -41,6 +43,10 @@ type Snapshot struct {
 	// SkippedRelease is the release after the node's own, if the caller has asked about it and ckpt does not know it.
 	SkippedRelease string
 
+	// Root is the directory in which this process finds the node, or "" for this machine.
+	Root string
+	// LinkedPaths has the results of HostPath for those files and directories whose path on the node has a link.
+	LinkedPaths map[string]string
 	// HostDir is the path by which this process reaches Dir. NoDir is set if that directory does not exist.
 	HostDir string
 	NoDir   bool
@@ -199,6 +205,23 @@ func (s *Snapshot) NoKubelet() bool {
 // IsBelowRoot reports whether this process reaches the node's files at other paths than the node itself does, as with
 // --root /host.
 func (s *Snapshot) IsBelowRoot() bool { return s.HostDir != s.Dir }
+
+// PathOf returns the path on the node of a state file, or of another file that name finds in the kubelet's directory.
+func (s *Snapshot) PathOf(name string) string {
+	if name == startup.DeviceCheckpoint { // --root-dir does not move this file
+		return path.Join(StateDir, "device-plugins", name)
+	}
+	return path.Join(s.Dir, name)
+}
+
+// HostPath returns the path by which this process reaches a result of PathOf, or its directory. Neither a link nor ".." leads out
+// of Root.
+func (s *Snapshot) HostPath(onNode string) string {
+	if s.Root == "" {
+		return onNode
+	}
+	return cmp.Or(s.LinkedPaths[onNode], path.Join(s.Root, path.Join("/", onNode)))
+}
 
 // WithFiles returns a copy of the snapshot, as if the changed state files had been written. A nil file is deleted.
 func WithFiles(s *Snapshot, changed startup.Files) *Snapshot {

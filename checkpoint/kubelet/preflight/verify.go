@@ -92,7 +92,7 @@ func verify(ctx context.Context, path string, o Options) (Result, error) {
 	}
 	how := setup.Assessing(w, snap, "")
 	if w.Archive == nil && w.Root != "" {
-		how.Flags.Local = " --root " + termtext.ShellWord(w.Root)
+		how.Flags.Local = " --root " + termtext.ShellPath(w.Root)
 	}
 	ctx, cancel := context.WithTimeout(ctx, assess.Patience)
 	defer cancel()

@@ -108,7 +108,7 @@ func (o *migrateOptions) deferToOtherFile(f *migratedFile, otherPath, reasonPref
 		if len(f.Losses) > 0 {
 			stale := o.source.shown(otherPath)
 			f.Info = fmt.Sprintf("to keep this file's state, run `mv -n %s %s` and migrate again",
-				termtext.ShellWord(stale), termtext.ShellWord(stale+".stale"))
+				termtext.ShellPath(stale), termtext.ShellPath(stale+".stale"))
 		}
 	}
 }

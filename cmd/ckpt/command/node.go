@@ -136,7 +136,7 @@ func (o *nodeFlags) sameNodeArgs() assess.NodeFlags {
 		if isGiven := value != "" || (name == "config" && o.noConfig); !isGiven {
 			return ""
 		}
-		return " --" + name + " " + termtext.ShellInput(value)
+		return " --" + name + " " + termtext.ShellPath(value)
 	}
 	return assess.NodeFlags{
 		Local: arg("root", o.root) + arg("config", o.config) + arg("config-dir", o.configDir) + arg("containers", o.containers) +

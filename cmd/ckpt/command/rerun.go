@@ -57,8 +57,10 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 			for _, one := range f.Value.(pflag.SliceValue).GetSlice() {
 				words = append(words, "--"+f.Name, termtext.ShellWord(one))
 			}
+		case f.Name == "kubelet-flags": // only this value starts with a dash without being a path
+			words = append(words, "--"+f.Name, termtext.ShellWord(value))
 		case f.NoOptDefVal == "": // it needs a value
-			words = append(words, "--"+f.Name, termtext.ShellInput(value))
+			words = append(words, "--"+f.Name, termtext.ShellPath(value))
 		case value == f.NoOptDefVal: // a boolean that is on
 			words = append(words, "--"+f.Name)
 		default:

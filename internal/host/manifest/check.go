@@ -2,8 +2,10 @@ package manifest
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -12,8 +14,8 @@ import (
 )
 
 // Check returns an error if a fact has an enumeration value that this ckpt does not know, which would otherwise be taken
-// for the harmless case. The text of the error starts with "is damaged", and the caller puts the manifest's file name
-// before it.
+// for the harmless case. It also refuses a path in place of a pod's UID. The text of the error starts with "is damaged", and the
+// caller puts the manifest's file name before it.
 func (f Facts) Check() error {
 	err := cmp.Or(
 		checkOneOf("Origin", f.Launch.Origin, node.Presumed, node.FromService, node.FromProcess),
@@ -41,6 +43,11 @@ func (f Facts) Check() error {
 		err = cmp.Or(err,
 			checkOneOf("badFiles", bad.Role, node.KubeconfigRole, node.InKubeconfigRole, node.ClientCARole),
 			checkOneOf("badFiles", bad.Fault, node.FileDamaged, node.FileMissing, node.FileExpired))
+	}
+	for uid := range f.UserNamespaces.Lengths {
+		if uid == ".." || strings.Contains(uid, "/") { // the advice deletes a file in the directory with this name
+			err = cmp.Or(err, errors.New("is damaged: userNamespaces has a path in place of a pod's UID"))
+		}
 	}
 	for _, bad := range f.UserNamespaces.BadFiles {
 		err = cmp.Or(err,

@@ -175,3 +175,13 @@ func FuzzManifest(f *testing.F) {
 		}
 	})
 }
+
+func TestCheckRefusesAPathAsAUID(t *testing.T) {
+	for uid, isValid := range map[string]bool{"604fb023a58cca8ebae068052e1a322d": true, "..": false, "../../../etc": false} {
+		var facts Facts
+		facts.UserNamespaces.Lengths = map[string]uint32{uid: 0}
+		if err := facts.Check(); (err == nil) != isValid {
+			t.Errorf("%s: got %v, want it to be valid: %v", uid, err, isValid)
+		}
+	}
+}

@@ -148,5 +148,5 @@ func RepeatPodList(command, given string, n *node.Snapshot, runsOnNode bool) str
 	case pipename.Is(given):
 		return WithPodList(command, n, runsOnNode)
 	}
-	return command + " --pods " + termtext.ShellWord(given)
+	return command + " --pods " + termtext.ShellPath(given)
 }

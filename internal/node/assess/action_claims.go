@@ -63,5 +63,5 @@ func driverCheckpointPath(n *node.Snapshot, claim dradriver.Status) string {
 func droppedClaimHint(checkpoint string) string {
 	return "find the claim's pods: " + listClaims + "; then decide whether to stop the sandbox of each; " + effectOfStoppingSandbox +
 		". If the claim has no pod, wait until no pod on this node uses the driver. " +
-		"Then stop the driver, move " + termtext.ShellWord(checkpoint) + " away, and start the driver"
+		"Then stop the driver, move " + termtext.ShellPath(checkpoint) + " away, and start the driver"
 }

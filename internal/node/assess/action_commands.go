@@ -1,10 +1,9 @@
 package assess
 
 import (
+	"path"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -66,19 +65,24 @@ func (cmd commands) versionAsked(release string) string {
 	return release
 }
 
-// statePath returns the path of a file in the kubelet's directory, quoted for a shell command. It is normally the path
-// by which this process reaches the file. If ckpt reads a copy, the command will run on the node, so it is the node's
-// own path.
+// statePath returns the path of a file in the kubelet's directory, quoted for a command such as rm or mv, which acts on a link itself.
 func (cmd commands) statePath(name string) string {
-	dir := cmd.Node.HostDir
+	file := cmd.Node.PathOf(name)
+	return termtext.ShellPath(path.Join(cmd.pathForCommand(path.Dir(file)), path.Base(file)))
+}
+
+// copyCommand returns the command that copies one file in the kubelet's directory to another. cp follows links, so it gets their
+// targets. program is cp with its options.
+func (cmd commands) copyCommand(program, from, to string) string {
+	quote := func(name string) string { return termtext.ShellPath(cmd.pathForCommand(cmd.Node.PathOf(name))) }
+	return "sudo " + program + " " + quote(from) + " " + quote(to)
+}
+
+// pathForCommand normally returns the path by which this process reaches a path of the node. If ckpt reads a copy, the command will
+// run on the node, so the path stays as it is.
+func (cmd commands) pathForCommand(onNode string) string {
 	if cmd.isCopy() {
-		dir = cmd.Node.Dir
+		return onNode
 	}
-	if name == startup.DeviceCheckpoint {
-		name = "device-plugins/" + name
-		if root, found := strings.CutSuffix(dir, cmd.Node.Dir); found { // --root-dir does not move this file
-			dir = root + node.StateDir
-		}
-	}
-	return termtext.ShellWord(dir + "/" + name)
+	return cmd.Node.HostPath(onNode)
 }

@@ -143,7 +143,7 @@ func crictlCommand(n *node.Snapshot) string {
 	program := "crictl"
 	if n.Distribution == "RKE2" && n.GatedDropIns != nil { // RKE2 has crictl in its data directory, and not in PATH
 		dataDir, _, _ := strings.Cut(n.GatedDropIns.Dir, "/agent/etc/")
-		program = termtext.ShellWord(dataDir + "/bin/crictl")
+		program = termtext.ShellPath(dataDir + "/bin/crictl")
 	}
 	if n.RuntimeSocket == "" {
 		return "sudo " + program

@@ -131,16 +131,19 @@ func TestCommandsWorkWhereTheyAreRun(t *testing.T) {
 	at := func(o Options, change factChange) commands {
 		s := scenarioOfPods()
 		s.Options, s.Node.Name, s.Node.Running = o, "n1", &holdings.Observed{}
-		s.Node.Dir, s.Node.HostDir = node.StateDir, "/mnt"+node.StateDir
+		s.Node.Root, s.Node.Dir, s.Node.HostDir = "/mnt", node.StateDir, "/mnt"+node.StateDir
 		change(s.Node)
 		return commands{s}
 	}
 	plain := func(*node.Snapshot) {}
+	hasLink := func(n *node.Snapshot) { n.LinkedPaths = map[string]string{node.StateDir + "/b": "/mnt/data/b"} }
 	hasRootDir := func(n *node.Snapshot) { n.Dir, n.HostDir = "/data/kubelet", "/mnt/data/kubelet" }
 	hasStaleList := func(n *node.Snapshot) { n.Specs.ListFault = "it lacks a pod" }
 	isServer := func(n *node.Snapshot) { hasStaleList(n); n.Service = "k3s.service" }
 	inDir := Options{Dir: &NamedDir{}}
 	for name, c := range map[string]struct{ got, want string }{
+		"the targets of a copy":    {at(Options{}, hasLink).copyCommand("cp", "a", "b"), "sudo cp /mnt/var/lib/kubelet/a /mnt/data/b"},
+		"a link to remove":         {at(Options{}, hasLink).statePath("b"), "/mnt/var/lib/kubelet/b"},
 		"a file below --root":      {at(Options{}, plain).statePath(startup.CPUManagerState), "/mnt/var/lib/kubelet/cpu_manager_state"},
 		"a file of a copy":         {at(Options{Copied: true}, plain).statePath(startup.CPUManagerState), "/var/lib/kubelet/cpu_manager_state"},
 		"the device file":          {at(Options{}, plain).statePath(startup.DeviceCheckpoint), "/mnt/var/lib/kubelet/" + fakenode.DeviceFile},

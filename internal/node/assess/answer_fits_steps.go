@@ -118,7 +118,7 @@ func (f fitAdviser) onUnrecordedRequests() FitSteps {
 }
 
 func (f fitAdviser) askOnNode() string {
-	verb := "explain --fits " + termtext.ShellWord(f.podArgument)
+	verb := "explain --fits " + termtext.ShellPath(f.podArgument)
 	return ckptCommand{Scenario: f.Scenario, place: onNodeItself, verb: verb, args: f.questionFlags()}.String()
 }
 

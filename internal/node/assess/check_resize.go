@@ -63,7 +63,7 @@ func (ch checker) stepAgainstResizeCrash() string {
 		return "before this kubelet starts, decide whether to reboot the node; that avoids the crash, but ends all running containers"
 	}
 	// The files have the same format, and 1.37 fills in missing records in this way.
-	return ch.where(atFiles) + "sudo cp " + ch.command.statePath(startup.AllocatedPods) + " " + ch.command.statePath(startup.ActuatedPods)
+	return ch.where(atFiles) + ch.command.copyCommand("cp", startup.AllocatedPods, startup.ActuatedPods)
 }
 
 // mayRunUnlistedPod reports whether a pod with requests may be running although actuated_pods_state does not list it.

@@ -200,7 +200,7 @@ func putBackText(files string) string {
 }
 
 func (ch unlistedPodsCheck) restoreAction(backup, file string) Action {
-	command := "sudo cp -p " + ch.command.statePath(backup) + " " + ch.command.statePath(file)
+	command := ch.command.copyCommand("cp -p", backup, file)
 	a := commandAction(RestoreFile, command, func(n *node.Snapshot) { n.Files[file] = n.Backups[backup] })
 	a.File, a.Text = file, ch.whereToStep(atFiles)+command
 	return a

@@ -32,7 +32,7 @@ func PlainEnvFindings(n *node.Snapshot, copied bool) []kubelet.Finding {
 		return []kubelet.Finding{finding.PlainEnv.At(file, file, contents, "keep this copy private")}
 	case n.Exposed != "": // the path of a file that every user can read
 		// The pattern includes the backups. Root has to expand it, because the user may be unable to list the directory.
-		chmod := "sudo sh -c " + termtext.ShellWord("chmod 600 "+termtext.ShellWord(n.Exposed)+"*")
+		chmod := "sudo sh -c " + termtext.ShellWord("chmod 600 "+termtext.ShellPath(n.Exposed)+"*")
 		return []kubelet.Finding{finding.ExposedEnv.At(file, file, contents, chmod)}
 	}
 	return []kubelet.Finding{finding.PlainEnv.At(file, file, contents, "only root can read it")}

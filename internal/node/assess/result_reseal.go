@@ -77,7 +77,7 @@ func (r *Result) noteReseal() {
 	var isRisky bool
 	for _, f := range kubelet.Files() {
 		if risks, works := r.tryReseal(f); works {
-			paths += " " + termtext.ShellPath(path.Join(root, f.Path(r.Snapshot.RootDir)))
+			paths += " " + termtext.ShellPath(path.Join(root, path.Join("/", f.Path(r.Snapshot.RootDir))))
 			isRisky = isRisky || len(risks) > 0
 		}
 	}

@@ -15,19 +15,14 @@ func ShellWord(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-// ShellInput is ShellWord for an argument that may name a command's input. A path such as /dev/fd/63 means nothing to
-// another command, so the placeholder FILE takes its place.
-func ShellInput(path string) string {
-	if pipename.Is(path) && !pipename.IsStdin(path) {
+// ShellPath is ShellWord for a path, which must not be taken for a flag. "-" stays standard input. A path such as /dev/fd/63 means
+// nothing to another command, so the placeholder FILE takes its place.
+func ShellPath(path string) string {
+	switch {
+	case pipename.Is(path) && !pipename.IsStdin(path):
 		return "FILE"
+	case path != "-" && strings.HasPrefix(path, "-"):
+		return ShellWord("./" + path)
 	}
 	return ShellWord(path)
-}
-
-// ShellPath is ShellInput for a path that must not be taken for a flag. "-" stays standard input.
-func ShellPath(path string) string {
-	if path != "-" && strings.HasPrefix(path, "-") {
-		path = "./" + path
-	}
-	return ShellInput(path)
 }

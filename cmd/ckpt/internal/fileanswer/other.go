@@ -159,7 +159,7 @@ func (b *builder) describeForeign() {
 		b.answer.Next = b.finding(finding.Compressed).Hint
 	case b.finding(finding.KubeletConfig) != nil:
 		b.say("is a kubelet configuration, not a state file")
-		b.answer.Next = "to check this node with that configuration, run: sudo ckpt verify" + b.RootFlag + " --config " + termtext.ShellInput(b.Name)
+		b.answer.Next = "to check this node with that configuration, run: sudo ckpt verify" + b.RootFlag + " --config " + termtext.ShellPath(b.Name)
 	case pipename.Is(b.Name) && b.finding(finding.Empty) != nil:
 		b.say("is empty")
 		b.answer.Next = "check the command before the pipe; if the state file itself is empty, run on its node: sudo ckpt verify"

@@ -25,5 +25,5 @@ func (o Options) rootFlag() string {
 	if o.Root == "" {
 		return ""
 	}
-	return " --root " + termtext.ShellWord(o.Root)
+	return " --root " + termtext.ShellPath(o.Root)
 }
