@@ -97,8 +97,8 @@ type Plan struct {
 	Notes      []string
 	// Unlogged maps the path of a file to a backup that ckpt-fix.log does not list, which an undo cannot verify.
 	Unlogged map[string]string
-	// MissingDirs are those directories of the files in Unlogged that do not exist.
-	MissingDirs []string
+	// MissingDirs maps the path of a file in Unlogged to its directory, if that does not exist.
+	MissingDirs map[string]string
 }
 
 // Item is one file in a plan as it is shown to the user: a file that changes, or a named one that stays as it is.

@@ -43,9 +43,10 @@ func Undo(ctx context.Context, r Request, names []string) (Plan, error) {
 			return Plan{}, err
 		}
 	}
+	plan.MissingDirs = map[string]string{}
 	for file := range plan.Unlogged {
 		if _, err := os.Stat(filepath.Dir(file)); errors.Is(err, os.ErrNotExist) {
-			plan.MissingDirs = append(plan.MissingDirs, filepath.Dir(file))
+			plan.MissingDirs[file] = filepath.Dir(file)
 		}
 	}
 	for _, f := range plan.Files {

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"io"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -39,8 +38,8 @@ type Fix struct {
 	Err             error // why the fix did not finish
 	// Unlogged maps the path of a file to a backup that ckpt-fix.log does not list. An undo does not restore such backups.
 	Unlogged map[string]string
-	// MissingDirs are those directories of the files in Unlogged that do not exist.
-	MissingDirs []string
+	// MissingDirs maps the path of a file in Unlogged to its directory, if that does not exist.
+	MissingDirs map[string]string
 	// Impact says what may go wrong when the kubelet starts with the planned files. It need not repeat the losses in
 	// Assessment, which WritePlan adds itself.
 	Impact []string
@@ -248,7 +247,7 @@ func (f *Fix) writeUndoProblems(p *page.Page) {
 	// Unlogged maps the path of a file to a backup that ckpt-fix.log does not list.
 	for path, backup := range sorted.All(f.Unlogged) {
 		restore := "sudo cp -p " + termtext.ShellWord(backup) + " " + termtext.ShellWord(path)
-		if dir := filepath.Dir(path); slices.Contains(f.MissingDirs, dir) {
+		if dir, isMissing := f.MissingDirs[path]; isMissing {
 			restore = "sudo mkdir -p " + termtext.ShellWord(dir) + " && " + restore
 		}
 		p.Answer(page.Bad, "Nothing was undone: "+path+" has a backup that ckpt-fix.log does not list.",
