@@ -7,6 +7,7 @@ import (
 	"encoding/pem"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/collections"
@@ -74,9 +75,10 @@ func (c *credentialReader) checkClient() {
 	}
 
 	// A kubeconfig that does not parse has no facts.files, so ckpt also searches its text for the rotated certificate. If the user
-	// embeds a certificate, such a match is only a comment or an unused entry.
+	// has a certificate, such a match is only a comment or an unused entry.
 	rotated := c.pathOf(node.ClientCertificate)
-	needsRotated := slices.Contains(facts.files, rotated) || (!facts.embedsCertificate && bytes.Contains(content, []byte(rotated)))
+	isRotated := func(file string) bool { return strings.HasSuffix(file, rotated) } // a longer path can lead there through a link
+	needsRotated := slices.ContainsFunc(facts.files, isRotated) || (!facts.hasCertificate && bytes.Contains(content, []byte(rotated)))
 	c.checkClientCertificate(needsRotated) // first, so that checkKubeconfig does not report the same file again
 	c.checkKubeconfig(facts)
 }

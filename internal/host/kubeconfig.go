@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/url"
 	"path"
+	"strings"
 	"time"
 
 	kjson "sigs.k8s.io/json"
@@ -79,19 +80,33 @@ func (c kubeconfigCluster) usesTLS() bool {
 	return err == nil && server.Scheme == "https" && server.Host != ""
 }
 
+// hasBadServer reports whether client-go refuses the server. A server without a scheme must not have a path. Other mistakes are not
+// checked, because each kubelet parses URLs by the rules of its own Go release.
+func (c kubeconfigCluster) hasBadServer() bool {
+	address := c.Server
+	if end := strings.IndexAny(address, "?#"); end >= 0 {
+		address = address[:end]
+	}
+	_, afterHost, _ := strings.Cut(address, "/")
+	return c.Server == "" || (afterHost != "" && !strings.Contains(c.Server, "://"))
+}
+
 // hasBadAuthority reports whether client-go refuses the authority when it sets up TLS.
 func (c kubeconfigCluster) hasBadAuthority() bool {
 	if c.IsInsecure {
 		return c.AuthorityFile != "" || len(c.AuthorityData) > 0
 	}
-	block, _ := pem.Decode(c.AuthorityData)
+	block, rest := pem.Decode(c.AuthorityData)
+	for block != nil && block.Type != "CERTIFICATE" {
+		block, rest = pem.Decode(rest)
+	}
 	return len(c.AuthorityData) > 0 && block == nil
 }
 
 // kubeconfigFacts is what the content of a kubeconfig shows.
 type kubeconfigFacts struct {
-	isDamaged         bool
-	embedsCertificate bool
+	isDamaged      bool
+	hasCertificate bool
 	// expiry is when the certificate within the file expires, or zero if the user has no such certificate.
 	expiry time.Time
 	// files are the absolute paths that client-go opens.
@@ -116,21 +131,20 @@ func examineKubeconfig(content []byte, dir string, hasBootstrapFlag bool) kubeco
 	}
 
 	cluster, user, hasDuplicate := k.current()
-	facts := kubeconfigFacts{embedsCertificate: len(user.CertificateData) > 0, expiry: expiryOf(user.CertificateData)}
-	hasCertificate := user.CertificateFile != "" || facts.embedsCertificate
+	facts := kubeconfigFacts{hasCertificate: user.CertificateFile != "" || len(user.CertificateData) > 0, expiry: expiryOf(user.CertificateData)}
 	facts.files = absolutePaths(dir, cluster.AuthorityFile)
-	if hasCertificate { // client-go ignores a key without a certificate
+	if facts.hasCertificate { // client-go ignores a key without a certificate
 		facts.files = append(facts.files, absolutePaths(dir, user.CertificateFile, user.KeyFile)...)
 	}
 	isGivenTwice := func(file string, data []byte) bool { return file != "" && len(data) > 0 }
 	switch {
 	case hasDuplicate, k.APIVersion != "" && k.APIVersion != "v1", k.Kind != "" && k.Kind != "Config":
 		facts.isDamaged = true
-	case cluster.Server == "", isGivenTwice(cluster.AuthorityFile, cluster.AuthorityData):
+	case cluster.hasBadServer(), isGivenTwice(cluster.AuthorityFile, cluster.AuthorityData):
 		facts.isDamaged = true
 	case cluster.usesTLS() && cluster.hasBadAuthority(), !cluster.usesTLS() && hasBootstrapFlag:
 		facts.isDamaged = true
-	case !hasCertificate:
+	case !facts.hasCertificate:
 		facts.isDamaged = hasBootstrapFlag
 	case user.KeyFile == "" && len(user.KeyData) == 0:
 		facts.isDamaged = true

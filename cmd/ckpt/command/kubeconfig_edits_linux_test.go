@@ -1,6 +1,7 @@
 package command
 
 import (
+	"encoding/base64"
 	"os"
 	"strings"
 	"testing"
@@ -110,6 +111,54 @@ func TestRotatedCertificateBesideAnEmbeddedOne(t *testing.T) {
 		"damaged without rotation": good(embed, oldLine, withNodeFile(clientPair, ""), noRotation),
 		"damaged, and has the key": good(keepKey, withNodeFile(clientPair, ""), noRotation).butSays(clientPair + " is damaged"),
 	})
+}
+
+func TestServerWithoutAScheme(t *testing.T) {
+	server := func(address string) prerequisiteCase {
+		return good(editKubeconfig("https://cluster.invalid", address), withKubeletFlag("--bootstrap-kubeconfig="))
+	}
+	checkPrerequisites(t, map[string]prerequisiteCase{
+		"one slash":             server("https:/cluster.invalid").butSays(kubeconfigIsDamaged),
+		"no colon":              server("https//cluster.invalid").butSays(kubeconfigIsDamaged),
+		"a path":                server("cluster.invalid:6443/k8s").butSays(kubeconfigIsDamaged),
+		"a path after IPv6":     server("fd00::1:6443/k8s").butSays(kubeconfigIsDamaged),
+		"only a slash":          server("cluster.invalid:6443/"),
+		"a slash in a query":    server("cluster.invalid/?a=/b"),
+		"IPv6 without brackets": server("fd00::1:6443"),
+		"a scheme and a path":   server("https://cluster.invalid/k8s"),
+	})
+}
+
+func TestAuthorityNeedsACertificate(t *testing.T) {
+	certificate, key := newKeyPair(t, time.Now().Add(time.Hour))
+	authority := func(text string) prerequisiteCase {
+		return good(withClusterMember("certificate-authority-data: " + base64.StdEncoding.EncodeToString([]byte(text))))
+	}
+	checkPrerequisites(t, map[string]prerequisiteCase{
+		"a key":                     authority(key).butSays(kubeconfigIsDamaged),
+		"keys before a certificate": authority(key + key + certificate),
+		"a key after a certificate": authority(certificate + key),
+	})
+}
+
+func TestRotatedCertificateBesideOwnFiles(t *testing.T) {
+	ownPair, oldLine := withUser(pairInFiles(ownCert, ownKey)), withFirstLine("# client-certificate: /"+clientPair)
+	writePair := func(n *fakenode.Node) {
+		n.Others[ownCert], n.Others[ownKey] = newKeyPair(n.T, time.Now().Add(time.Hour))
+	}
+	const namesake = "etc/kubernetes/kubelet-client-current.pem"
+	copyPair := func(n *fakenode.Node) { n.Others[namesake] = n.Others[clientPair] }
+	checkPrerequisites(t, map[string]prerequisiteCase{
+		"expired":                 good(ownPair, writePair, oldLine, expireClient),
+		"missing":                 good(ownPair, writePair, oldLine, withoutNodeFile(clientPair)),
+		"a file of the same name": good(copyPair, withUser(pairInFiles(namesake, namesake)), expireClient),
+	})
+
+	root := withKubelet(t, joinedNode(t, withUser(pairInFiles("host/"+clientPair, "host/"+clientPair)), expireClient), true)
+	if err := os.Symlink(".", root+"/host"); err != nil {
+		t.Fatal(err)
+	}
+	saysInOrder(t, "verify --root "+root, "will not start", clientPair+" expired on")
 }
 
 func TestSecretInAPathOfTheKubeconfigStaysOnTheNode(t *testing.T) {
