@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -124,11 +126,30 @@ func (op *operator) restartPods(step action) error {
 
 // kubeletWorks reports whether the kubelet runs and serves its pods. It waits for a kubelet that has only just started.
 func (b *bench) kubeletWorks() (bool, error) {
-	err := b.awaitStaticPods(b.serviceState())
+	service := b.serviceState()
+	err := awaitDeviceManager(b.root(b.node), func() bool { return b.hasEnded(service) })
+	if err == nil {
+		err = b.awaitStaticPods(service)
+	}
 	if errors.Is(err, errKubeletEnded) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// awaitDeviceManager waits until the kubelet below root listens for device plugins. The kubelet does so only after it has accepted its
+// CPU and memory files. Its unit is active and its ports answer before that.
+func awaitDeviceManager(root string, hasEnded func() bool) error {
+	return within(settleLimit, "the kubelet's device manager", func() error {
+		if hasEnded() {
+			return errKubeletEnded
+		}
+		conn, err := net.Dial("unix", filepath.Join(root, filepath.Dir(deviceFile), "kubelet.sock"))
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
 }
 
 // clone returns a plan for a twin of the node as it is now, with a kubelet of the given release.

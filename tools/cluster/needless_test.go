@@ -3,6 +3,9 @@
 package main
 
 import (
+	"errors"
+	"net"
+	"os"
 	"slices"
 	"testing"
 )
@@ -101,5 +104,31 @@ func TestRestartsByHand(t *testing.T) {
 		if got := c.step.restartsByHand("a"); got != c.want {
 			t.Errorf("%+v: got %t", c.step, got)
 		}
+	}
+}
+
+func TestCrashingKubeletHasNotComeUp(t *testing.T) {
+	t.Chdir(t.TempDir()) // the absolute path may be too long for a socket
+	const dir = "var/lib/kubelet/device-plugins"
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: dir + "/kubelet.sock"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := awaitDeviceManager(".", func() bool { return false }); err != nil {
+		t.Errorf("a kubelet that listens: %v", err)
+	}
+
+	listener.SetUnlinkOnClose(false) // a killed kubelet leaves its socket behind
+	listener.Close()
+	looks := 0
+	endsAfterFirstLook := func() bool {
+		looks++
+		return looks > 1
+	}
+	if err := awaitDeviceManager(".", endsAfterFirstLook); !errors.Is(err, errKubeletEnded) {
+		t.Errorf("a kubelet that ends before it listens: got %v, want %v", err, errKubeletEnded)
 	}
 }
