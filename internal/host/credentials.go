@@ -87,9 +87,8 @@ func (c *credentialReader) checkKubeconfig(facts kubeconfigFacts) {
 	if c.refusesAsExpired(facts.expiry) { // first, so that Credentials.HasExpired finds the expiry beside other damage
 		c.addBadFile(node.BadFile{Role: node.KubeconfigRole, Path: c.kubeconfig, Fault: node.FileExpired, Expiry: facts.expiry})
 	}
-	damaged := node.BadFile{Role: node.KubeconfigRole, Path: c.kubeconfig, Fault: node.FileDamaged}
 	if facts.isDamaged {
-		c.addBadFile(damaged)
+		c.addBadFile(node.BadFile{Role: node.KubeconfigRole, Path: c.kubeconfig, Fault: node.FileDamaged})
 	}
 	for _, file := range facts.files {
 		_, err := c.files.stat(file)
@@ -100,7 +99,7 @@ func (c *credentialReader) checkKubeconfig(facts kubeconfigFacts) {
 		case c.mayName(file):
 			c.addBadFile(node.BadFile{Role: node.InKubeconfigRole, Path: path.Clean(file), Fault: node.FileMissing})
 		default:
-			c.addBadFile(damaged)
+			c.addBadFile(node.BadFile{Role: node.InKubeconfigRole, Path: secret.Hidden, Fault: node.FileMissing})
 		}
 	}
 }
@@ -110,7 +109,7 @@ func (c *credentialReader) mayName(file string) bool {
 	if file == c.found.BadFile(node.ClientCARole).Path { // the client CA file's own finding prints this path
 		return true
 	}
-	return secret.IsPath(file) && secret.Text(file) == file && !secret.EndsLikeToken(file)
+	return secret.IsPath(file) && secret.Text(file) == file && !secret.MayContainToken(file)
 }
 
 // checkClientCertificate checks the certificate that the kubelet rotates. isNeeded is set if the kubelet has no other credentials.

@@ -17,7 +17,8 @@ type Credentials struct {
 	// MissingKubeconfig is the path of the kubeconfig if the kubelet needs that file and it does not exist.
 	MissingKubeconfig string
 	// BadFiles has a damaged or expired kubeconfig, the missing files that the kubeconfig names, and an unusable client CA file.
-	// A kubeconfig with both faults is listed twice, first as expired.
+	// A kubeconfig with both faults is listed twice, first as expired. All missing files whose paths may contain a secret share
+	// one entry, whose Path is secret.Hidden.
 	BadFiles []BadFile
 }
 

@@ -107,3 +107,13 @@ func TestExplainManifestThatWasCorrected(t *testing.T) {
 		}
 	}
 }
+
+func TestExplainNamesABackupThatEndsLikeAToken(t *testing.T) {
+	for _, name := range []string{"kube-apiserver.yaml.bak20270108113233", "kube-apiserver.bak2027010811323", "etcd.yaml-202701081132"} {
+		path := "/etc/kubernetes/manifests/" + name
+		line := fmt.Sprintf(`%s"Could not process manifest file" err="invalid pod: name is needed for the pod" path=%q`+"\n", logHeader, path)
+		if _, out := runWithInput(line, "explain", "-", "--root", t.TempDir()); !strings.Contains(out, "if "+path+" is a backup") {
+			t.Errorf("want the path %s:\n%s", path, out)
+		}
+	}
+}

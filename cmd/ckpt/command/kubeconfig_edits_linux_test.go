@@ -13,8 +13,10 @@ import (
 // Unless a case says otherwise, a real kubelet has confirmed the verdicts in TestEditedKubeconfig, TestRelativePathsInKubeconfig and
 // TestRotatedCertificateBesideAnEmbeddedOne.
 
-// madeUpToken has the form of a bootstrap token.
-const madeUpToken = "abc123.0a1b2c3d4e5f6g7h"
+// These have the form of a bootstrap token.
+const madeUpToken, tokenOfLetters = "abc123.0a1b2c3d4e5f6g7h", "qwerty.uiopasdfghjklzxc"
+
+const namesHiddenFile = "/" + ownKubeconfig + " names a missing file whose path may contain a secret"
 
 const undoEdit = "undo or correct that edit. Otherwise put /" + ownKubeconfig + " back from a backup, or get new"
 
@@ -169,7 +171,7 @@ func TestSecretInAPathOfTheKubeconfigStaysOnTheNode(t *testing.T) {
 		"a longer key":       strings.Repeat(strings.TrimRight(encodedKey, "="), 2),
 		"a line of a key":    strings.Split(key, "\n")[2],
 		"a token":            madeUpToken,
-		"a token of letters": "qwerty.uiopasdfghjklzxc",
+		"a token of letters": tokenOfLetters,
 		"a UUID":             "-0f0f0f0f-0f0f-4f0f-8f0f-0123456789ab",
 		"a token inside":     madeUpToken + ".pem",
 		"an assignment":      " token=swordfish",
@@ -183,8 +185,7 @@ func TestSecretInAPathOfTheKubeconfigStaysOnTheNode(t *testing.T) {
 				archive := collected(t, root)
 				published := unzipped(t, archive)
 				for _, input := range []string{"--root " + root, "--show-secrets --root " + root, archive} {
-					saysInOrder(t, "verify "+input, "will not start", kubeconfigIsDamaged, undoEdit)
-					saysNot(t, "verify "+input, "is missing")
+					saysInOrder(t, "verify "+input, "will not start", namesHiddenFile, "put the missing file back from a backup, or correct /"+ownKubeconfig)
 					_, answer := runWithInput("", strings.Fields("verify -o json "+input)...)
 					published += answer
 				}
@@ -192,6 +193,26 @@ func TestSecretInAPathOfTheKubeconfigStaysOnTheNode(t *testing.T) {
 					t.Error("an answer or the archive has the secret")
 				}
 			})
+		}
+	}
+}
+
+func TestMissingFileWithAHiddenPath(t *testing.T) {
+	const hiddenCert, hiddenKey = pki + "k8snode1.crt", pki + "k8snode1.key"
+	withKey := func(key string) nodeChange { return withUser(pairInFiles(clientPair, key)) }
+	checkPrerequisites(t, map[string]prerequisiteCase{
+		"two such files":         good(withUser(pairInFiles(hiddenCert, hiddenKey))).butSays("the kubeconfig names a missing file.", namesHiddenFile),
+		"a token as a directory": good(withKey("etc/" + tokenOfLetters + "/own.key")).butSays(namesHiddenFile),
+		"a long directory":       good(withKey("etc/productioncluster/own.key")).butSays("/etc/productioncluster/own.key is missing"),
+		"beside damage":          good(withKey(hiddenKey), withFirstLine("kind: Confi")).butSays(namesHiddenFile, kubeconfigIsDamaged, "or correct", undoEdit),
+		"beside a plain path": good(withUser(pairInFiles(ownCert, hiddenKey))).butSays(
+			"/"+ownCert+" is missing, and /"+ownKubeconfig+" names another missing file", "put /"+ownCert+" and the other missing file back"),
+	})
+
+	root := withKubelet(t, joinedNode(t, withKey(hiddenKey)), true)
+	for _, input := range []string{"--root " + root, "-o json --root " + root, collected(t, root)} {
+		for _, text := range []string{"k8snode1", "***", "damaged", "--show-secrets", "new credentials"} {
+			saysNot(t, "verify "+input, text)
 		}
 	}
 }

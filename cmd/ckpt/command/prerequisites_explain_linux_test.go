@@ -170,3 +170,26 @@ func TestExplainMasksATokenInAPath(t *testing.T) {
 		t.Errorf("an ordinary path is masked:\n%s", said)
 	}
 }
+
+func TestExplainMasksAWholeTokenInAnyElementOfAPath(t *testing.T) {
+	explain := func(template, path string) string {
+		_, said := runWithInput(failedKubelet+strings.ReplaceAll(template, "PATH", path)+`"`+"\n", "explain", "-", "-o", "json", "--root", t.TempDir())
+		return said
+	}
+	for _, template := range []string{
+		"invalid kubeconfig: invalid configuration: unable to read client-key PATH for me due to open PATH: no such file or directory",
+		"unable to load client CA file PATH: open PATH: no such file or directory",
+	} {
+		for _, token := range []string{madeUpToken, tokenOfLetters} {
+			for _, path := range []string{"/etc/" + token + "/own.pem", "/etc/pki" + token + "/own.pem", "/etc/own.pem" + token} {
+				if said := explain(template, path); !strings.Contains(said, "is missing") || strings.Contains(said, token[7:]) {
+					t.Errorf("%s: want the error without the token:\n%s", path, said)
+				}
+			}
+		}
+		const ordinary = "/etc/productioncluster/own.pem"
+		if said := explain(template, ordinary); !strings.Contains(said, ordinary+" is missing") {
+			t.Errorf("an ordinary path is masked:\n%s", said)
+		}
+	}
+}

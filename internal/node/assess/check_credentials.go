@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -90,8 +92,24 @@ func (ch credentialCheck) namedFileProblems(settings config.Effective) []problem
 	if len(files) == 0 {
 		return nil
 	}
-	message := words.And(files...) + words.Plural(len(files), " is missing", " are missing")
-	return []problem.Problem{credentialProblem(missingNamedFile, files[0], message)}
+	const hidden = " missing file whose path may contain a secret"
+	shown := withoutHiddenPaths(files)
+	if len(shown) == 0 {
+		return []problem.Problem{credentialProblem(missingNamedFile, ch.Node.Kubeconfig, ch.kubeconfigName()+" names a"+hidden)}
+	}
+	message := words.And(shown...) + words.Plural(len(shown), " is missing", " are missing")
+	if len(shown) < len(files) {
+		message += ", and " + ch.kubeconfigName() + " names another" + hidden
+	}
+	return []problem.Problem{credentialProblem(missingNamedFile, shown[0], message)}
+}
+
+func withoutHiddenPaths(files []string) []string {
+	return filter(files, func(file string) bool { return file != secret.Hidden })
+}
+
+func (ch credentialCheck) kubeconfigName() string {
+	return cmp.Or(ch.Node.Kubeconfig, "the kubeconfig")
 }
 
 // missingNamedFiles returns the missing files that the kubeconfig names. It leaves out the client CA file, which has its own problem.

@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -70,7 +69,13 @@ func (ch credentialCheck) restoringClientCA(file string) Action {
 func (ch credentialCheck) restoringNamedFiles() Action {
 	settings, _ := ch.prerequisiteSettings()
 	files := ch.missingNamedFiles(settings)
-	return Action{Kind: Manual, Text: "put " + words.And(files...) + " back from a backup, or correct " + cmp.Or(ch.Node.Kubeconfig, "the kubeconfig"),
+	names := withoutHiddenPaths(files)
+	if len(names) == 0 {
+		names = []string{"the missing file"}
+	} else if len(names) < len(files) {
+		names = append(names, "the other missing file")
+	}
+	return Action{Kind: Manual, Text: "put " + words.And(names...) + " back from a backup, or correct " + ch.kubeconfigName(),
 		preparesEdits: true, effect: func(n *node.Snapshot) { forgetBadFiles(n, files...) }}
 }
 

@@ -159,12 +159,18 @@ func IsPath(text string) bool {
 // IsAbsolutePath reports whether text is a path that starts at the root, and nothing else.
 func IsAbsolutePath(text string) bool { return strings.HasPrefix(text, "/") && IsPath(text) }
 
-// tokenAtEnd matches the 16 secret characters of a bootstrap token, or the last group of a UUID.
-var tokenAtEnd = lazyregexp.New(`([[:alnum:]]{16}|-[[:xdigit:]]{12})$`)
+var (
+	// tokenAtEnd matches the 16 secret characters of a bootstrap token, or the last group of a UUID.
+	tokenAtEnd = lazyregexp.New(`([[:alnum:]]{16}|-[[:xdigit:]]{12})$`)
+	// tokenInPath matches an element of a path that ends with a whole bootstrap token. A looser pattern would match ordinary directories.
+	tokenInPath = lazyregexp.New(`/[^/]*[a-z0-9]{6}\.[a-z0-9]{16}(/|$)`)
+)
 
-// EndsLikeToken reports whether a token may have been pasted at the end of a path. [IsID] and [Text] take some tokens,
-// such as a UUID, for harmless text.
-func EndsLikeToken(path string) bool { return tokenAtEnd().MatchString(path) }
+// MayContainToken reports whether a token may have been pasted into a path. [IsID] and [Text] take some tokens, such as a UUID, for
+// harmless text.
+func MayContainToken(path string) bool {
+	return tokenAtEnd().MatchString(path) || tokenInPath().MatchString(path)
+}
 
 // IsHostName reports whether text can be the name of a node. Such a name never starts with a dash, so no command reads it as an
 // option.

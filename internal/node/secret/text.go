@@ -79,8 +79,8 @@ func Text(text string, known ...Words) string {
 	text = maskCredentials(text)
 	// Then judge each phrase (the text between spaces, quotes and brackets) as a whole, so that no piece of a token remains.
 	return phrase().ReplaceAllStringFunc(text, func(onePhrase string) string {
-		withoutUIDs := generatedID().ReplaceAllString(onePhrase, "-") // UIDs and the hashes in pod names look random, but are harmless
-		if allWords(withoutUIDs, isHarmless) {
+		withoutUIDs := generatedID().ReplaceAllString(onePhrase, "-")                   // UIDs and the hashes in pod names look random, but are harmless
+		if allWords(withoutUIDs, isHarmless) && !tokenInPath().MatchString(onePhrase) { // a token of letters looks like words
 			return onePhrase
 		}
 		return Hidden

@@ -152,15 +152,16 @@ func (o Options) maskText(text string, known ...string) string {
 }
 
 // maskValues returns the variable parts of a log message, such as a path or an amount, with possible secrets masked. A
-// value that is a number, name or ID is kept, except in the part of a message that may be any text. A path that ends like
+// value that is a number, name or ID is kept, except in the part of a message that may be any text. A path that may contain
 // a token is treated as such text too.
 func (o Options) maskValues(f *logscan.Finding) message.Values {
 	values := maps.Clone(f.Values)
+	isManifest := f.Effect == message.Skips // its path comes from a directory listing, and a backup's date can look like a token
 	for name, value := range values {
 		switch {
-		case name == message.FreeText && f.Effect == message.Skips && !o.ShowSecrets:
+		case name == message.FreeText && isManifest && !o.ShowSecrets:
 			values[name] = secret.ManifestError(value)
-		case name == message.FreeText, !secret.IsValue(value), name == "path" && secret.EndsLikeToken(value):
+		case name == message.FreeText, !secret.IsValue(value), name == "path" && !isManifest && secret.MayContainToken(value):
 			values[name] = o.maskText(value, f.Pods...)
 		}
 	}
