@@ -30,6 +30,7 @@ func (ch contradictionCheck) describe(p problem.Problem) Problem {
 	switch p.Code {
 	case finding.Interrupted.Code:
 		d.headline, d.cause = p.File+" is incomplete", interruptionCause(ch.Node, p)
+		d.details = otherCauseOfLack(p)
 	case finding.SharedEmpty.Code:
 		d.cause = "no CPU is left in the shared pool"
 	case finding.Overlap.Code:

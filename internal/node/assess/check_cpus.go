@@ -24,6 +24,11 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 	}
 	list := cpuset.New(p.CPUs...).String()
 	notInFile := Problem{headline: p.File + " does not mention " + cpusPhrase(p.CPUs)}
+	if p.WasStrict {
+		notInFile.cause, notInFile.machineIsUnchanged = "the file lacks exactly the reserved CPUs, so it was probably"+writtenStrictly, true
+		return notInFile
+	}
+	notInFile.details = otherCauseOfLack(p)
 	switch p.Cause {
 	case problem.CPUsIgnored:
 		return ch.describeIgnoredPodCPUs(p)
@@ -35,6 +40,10 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 		if ch.Node.Running.HasRunningPods() { // most machines get new CPUs only with a reboot
 			notInFile.cause = "either the machine has new CPUs (" + list + "), or the file has lost an entry"
 			notInFile.causeIsGeneral = true
+			return notInFile
+		}
+		if p.MayHaveBeenStrict {
+			notInFile.cause = "possibly the machine has new CPUs (" + list + ")"
 			return notInFile
 		}
 		return Problem{headline: "the machine has new CPUs (" + list + ")"}
@@ -54,6 +63,16 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 		return notInFile
 	}
 	return ch.describeGoneCPUs(p)
+}
+
+const writtenStrictly = " written with strict-cpu-reservation, which is now off"
+
+// otherCauseOfLack returns a row that names strict-cpu-reservation, if that option is one of the possible causes of missing CPUs.
+func otherCauseOfLack(p problem.Problem) []string {
+	if !p.MayHaveBeenStrict {
+		return nil
+	}
+	return []string{p.File + " lacks exactly the reserved CPUs, so it may have been" + writtenStrictly}
 }
 
 func (ch changedCPUsCheck) describeGoneCPUs(p problem.Problem) Problem {

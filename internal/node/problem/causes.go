@@ -185,7 +185,9 @@ func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
 	// CPUs may be new too.
 	mayBeNew := len(inFile) == 0 || len(added) == 0 || added[0] > slices.Max(inFile)
 	podsWithAdded := holdersOfCPUs(f.holdersIn(startup.CPUManagerState), added)
-	isHalfWritten := f.areCPUsHalfWritten(len(added), mayBeNew)
+	p.MayHaveBeenStrict = len(podsWithAdded) == 0 && f.looksStrictlyReserved(added)
+	p.WasStrict = p.MayHaveBeenStrict && !mayBeNew && !f.mayPodHaveReserved(added)
+	isHalfWritten := !p.WasStrict && f.areCPUsHalfWritten(len(added), mayBeNew)
 	hasNoOtherExplanation := !isHalfWritten && !mayBeNew
 	switch {
 	case len(podsWithAdded) > 0: // pods have these CPUs, in a part of the file that the kubelet skips

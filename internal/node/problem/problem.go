@@ -38,6 +38,9 @@ type Problem struct {
 	// CPUs are the CPUs that are new, gone, offline, reserved or ignored. Better is a value for Field that would work.
 	CPUs   []int
 	Better string
+	// MayHaveBeenStrict is set if turning strict-cpu-reservation off explains why the file lacks the CPUs. WasStrict is also set if
+	// nothing else explains that.
+	MayHaveBeenStrict, WasStrict bool
 	// Pods are the affected pods. If the problem is about certain CPUs, they are only the pods that have those CPUs.
 	Pods []startup.Holder
 	// Waiting are the UIDs among Pods that lack only entries for containers that have not started.

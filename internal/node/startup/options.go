@@ -108,3 +108,9 @@ func OptionGate(release, path string) string {
 	level, _ := findMaturity(levelsByField[field], option, release)
 	return level.gate
 }
+
+// KnowsCPUOption reports whether a release has an option of the static CPU policy, with or without a feature gate.
+func KnowsCPUOption(release, option string) bool {
+	_, known := findMaturity(cpuLevels, option, release)
+	return known
+}
