@@ -1,6 +1,8 @@
 package command
 
 import (
+	"maps"
+	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -44,6 +46,9 @@ func TestStrictReservationIsTurnedOff(t *testing.T) {
 	}
 	strict := func(n *fakenode.Node) { n.Config["cpuManagerPolicyOptions"] = map[string]string{option: "true"} }
 	cutMemory := func(n *fakenode.Node) { n.Files[fakenode.MemoryFile] = []byte("{") }
+	noRecords := func(n *fakenode.Node) {
+		maps.DeleteFunc(n.Others, func(name, _ string) bool { return strings.HasSuffix(name, "config.json") })
+	}
 	lacksReserved := unshare("0-1")
 
 	for title, c := range map[string]struct {
@@ -57,6 +62,8 @@ func TestStrictReservationIsTurnedOff(t *testing.T) {
 		"a question":            {changes: []change{running, lacksReserved, strict}, args: "--set cpuManagerPolicyOptions." + option + "=false", want: []string{probably}},
 		"JSON":                  {changes: []change{running, lacksReserved}, args: "-o json", want: []string{probably}, never: []string{"killed", "interrupted-change"}},
 		"beside a damaged file": {changes: []change{running, lacksReserved, cutMemory}, want: []string{probably}, never: []string{"the machine"}},
+		"an unreadable file":    {changes: []change{lacksReserved, cutMemory}, want: []string{possibly}},
+		"unknown containers":    {changes: []change{running, lacksReserved, noRecords}, want: []string{possibly}},
 		"unknown pods":          {changes: []change{lacksReserved, noRequests}, want: []string{lostEntry, possibly}},
 		"a pod in another file": {changes: []change{loseEntry}, want: []string{wasKilled, possibly}},
 		"a pod on those CPUs":   {changes: []change{running, loseEntry, noRequests}, want: []string{lostEntry, possibly}},

@@ -18,12 +18,12 @@ import (
 // sign is that the CPUs which the file lacks are exactly the reserved ones.
 func (f *finder) looksStrictlyReserved(lacking cpulist.List) bool {
 	writer := cmp.Or(f.input.Previous, f.input.Releases[0])
-	// The result names no reserved CPUs if an earlier fault stops the kubelet, but this step does.
+	// This step shows that the kubelet wants the CPUs in the shared pool. Result.ReservedCPUs would be empty after an earlier fault.
 	areReserved := func(step startup.Step) bool {
 		return step.Cause == finding.ReservedCPUs && step.Machine == lacking.String()
 	}
-	return f.input.IntactCPUState() != nil && f.input.Settings().SharesReserved() &&
-		startup.KnowsCPUOption(writer, cpualloc.OptionStrictReservation) && slices.ContainsFunc(f.results[0].Steps, areReserved)
+	return f.input.IntactCPUState() != nil && startup.KnowsCPUOption(writer, cpualloc.OptionStrictReservation) &&
+		slices.ContainsFunc(f.results[0].Steps, areReserved)
 }
 
 // mayPodHaveReserved reports whether a pod that the intact cpu_manager_state does not list may have some of the reserved CPUs.
