@@ -2,8 +2,11 @@ package rewrite
 
 import (
 	"errors"
+	"fmt"
+	"io"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -51,6 +54,24 @@ func TestLinkThatReplacesTheTemporaryFileGetsNoAttributes(t *testing.T) {
 	_, err := syscall.Getxattr(private, "user.label", nil)
 	if st.Mode&0o7777 != 0o600 || int(st.Uid) != os.Getuid() || err == nil {
 		t.Errorf("the link's target has the mode %o, the owner %d, and the label: %v", st.Mode, st.Uid, err == nil)
+	}
+}
+
+// Unlike the store, the rehearsal has not set the owner before Sync does.
+func TestSyncSetsTheOwnerThroughTheDescriptor(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("not root")
+	}
+	d, files := newStateDir(t, "cpu_manager_state", "private")
+	f, err := os.Create(d.Path + "/new")
+	must(t, err)
+	defer f.Close()
+	must(t, os.Chown(files[0].Path, 12, 34), os.Remove(f.Name()), os.Symlink("private", f.Name()))
+	must(t, newFile{File: f, original: files[0].Path}.Sync())
+	var created, private syscall.Stat_t
+	must(t, syscall.Fstat(int(f.Fd()), &created), syscall.Stat(files[1].Path, &private))
+	if created.Uid != 12 || private.Uid != 0 {
+		t.Errorf("the new file has the owner %d, and the link's target %d; want 12 and 0", created.Uid, private.Uid)
 	}
 }
 
@@ -116,6 +137,35 @@ func TestProcessSearchInAnUntrustedTree(t *testing.T) {
 				t.Errorf("found process %q, want %q", pid, c.want)
 			}
 		})
+	}
+}
+
+// The kernel's link to the root of a process counts wherever it leads, as for a kubelet in a container.
+func TestProcessWithAnotherRoot(t *testing.T) {
+	if root := os.Getenv("KUBELET_ROOT"); root != "" { // this is the process that the test starts below
+		must(t, syscall.Chroot(root))
+		fmt.Println()
+		_, _ = io.ReadAll(os.Stdin) // it runs until the test closes the pipe
+		return
+	}
+	if os.Getuid() != 0 {
+		t.Skip("not root")
+	}
+	root := t.TempDir()
+	self, err := os.ReadFile("/proc/self/exe")
+	must(t, err, os.WriteFile(root+"/kubelet", self, 0o700))
+	must(t, os.MkdirAll(root+"/var/lib", 0o700), os.Mkdir(root+"/data", 0o700), os.Symlink("/data", root+defaultDir))
+	kubelet := exec.Command(root+"/kubelet", "-test.run=^"+t.Name()+"$")
+	kubelet.Env = append(os.Environ(), "KUBELET_ROOT="+root)
+	end, endErr := kubelet.StdinPipe()
+	out, outErr := kubelet.StdoutPipe()
+	must(t, endErr, outErr, kubelet.Start())
+	defer kubelet.Wait()
+	defer end.Close()
+	_, err = out.Read(make([]byte, 1)) // the process has changed its root
+	must(t, err)
+	if pid := findKubeletPID(root + "/data"); pid != fmt.Sprint(kubelet.Process.Pid) {
+		t.Errorf("found process %q, want %d", pid, kubelet.Process.Pid)
 	}
 }
 

@@ -169,7 +169,7 @@ var (
 // MayContainToken reports whether a token may have been pasted into a path. [IsID] and [Text] take some tokens, such as a UUID, for
 // harmless text.
 func MayContainToken(path string) bool {
-	return tokenAtEnd().MatchString(path) || tokenInPath().MatchString(path)
+	return tokenAtEnd().MatchString(path) || tokenInPath().MatchString("/"+path) // the path may be relative
 }
 
 // IsHostName reports whether text can be the name of a node. Such a name never starts with a dash, so no command reads it as an
