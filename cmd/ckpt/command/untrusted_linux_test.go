@@ -184,8 +184,8 @@ func TestUnitFileWithTheNameOfAnOptionOrAPattern(t *testing.T) {
 			replaceWith(t, "host/etc/systemd/system", func() error { return nil })
 			putScript(t, "host/etc/systemd/system/"+name, "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml")
 			_, said, _ := fixNode(t, "--allow-loss")
-			if log, _ := os.ReadFile("log"); strings.Contains(said+string(log), "made-up") {
-				t.Errorf("systemctl was told %q: %s", log, said)
+			if log, _ := os.ReadFile("log"); strings.Contains(said, "made-up") || !strings.HasPrefix(string(log), "stop kubelet.service") {
+				t.Errorf("systemctl was told %q, want only the default unit: %s", log, said)
 			}
 		})
 	}
