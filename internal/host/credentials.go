@@ -109,7 +109,7 @@ func (c *credentialReader) mayName(file string) bool {
 	if file == c.found.BadFile(node.ClientCARole).Path { // the client CA file's own finding prints this path
 		return true
 	}
-	return secret.IsPath(file) && secret.Text(file) == file && !secret.MayContainToken(file)
+	return secret.IsPath(file) && secret.Text(file) == file && !secret.EndsLikeToken(file)
 }
 
 // checkClientCertificate checks the certificate that the kubelet rotates. isNeeded is set if the kubelet has no other credentials.

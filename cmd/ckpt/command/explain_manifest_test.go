@@ -109,11 +109,22 @@ func TestExplainManifestThatWasCorrected(t *testing.T) {
 }
 
 func TestExplainNamesABackupThatEndsLikeAToken(t *testing.T) {
-	for _, name := range []string{"kube-apiserver.yaml.bak20270108113233", "kube-apiserver.bak2027010811323", "etcd.yaml-202701081132"} {
+	for _, name := range []string{"kube-apiserver.yaml.bak20270108113233", "etcd.yaml-202701081132"} {
 		path := "/etc/kubernetes/manifests/" + name
 		line := fmt.Sprintf(`%s"Could not process manifest file" err="invalid pod: name is needed for the pod" path=%q`+"\n", logHeader, path)
 		if _, out := runWithInput(line, "explain", "-", "--root", t.TempDir()); !strings.Contains(out, "if "+path+" is a backup") {
 			t.Errorf("want the path %s:\n%s", path, out)
+		}
+	}
+}
+
+func TestExplainHidesAWholeTokenInThePathOfAManifest(t *testing.T) {
+	const token = "abcdef.0123456789abcdef"
+	for _, path := range []string{"/etc/kubernetes/manifests/" + token, "/etc/kubernetes/" + token + "/a.yaml"} {
+		line := fmt.Sprintf(`%s"Could not process manifest file" err="%s: couldn't parse as pod(yaml: line 3: did not find expected key), `+
+			`please check config file" path=%q`+"\n", logHeader, path, path)
+		if _, out := runWithInput(line, "explain", "-", "--root", t.TempDir()); strings.Contains(out, token) || !strings.Contains(out, "manifest") {
+			t.Errorf("want an answer about the manifest without the token:\n%s", out)
 		}
 	}
 }

@@ -65,11 +65,7 @@ func (s *migrateSource) shown(file string) string {
 	if !s.isWholeNode() {
 		return file
 	}
-	dir, err := s.reader.Locate(filepath.Dir(file)) // in a pasted command, a link could lead out of the node
-	if err != nil {
-		dir = filepath.Join(s.reader.Root, filepath.Dir(file))
-	}
-	file = filepath.Join(dir, filepath.Base(file))
+	file = filepath.Join(s.reader.Root, file)
 	absolutePath, _ := filepath.Abs(s.path)
 	absoluteFile, _ := filepath.Abs(file)
 	if rest, err := filepath.Rel(absolutePath, absoluteFile); err == nil && filepath.IsLocal(rest) {

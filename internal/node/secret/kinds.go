@@ -166,11 +166,12 @@ var (
 	tokenInPath = lazyregexp.New(`/[^/]*[a-z0-9]{6}\.[a-z0-9]{16}(/|$)`)
 )
 
-// MayContainToken reports whether a token may have been pasted into a path. [IsID] and [Text] take some tokens, such as a UUID, for
-// harmless text.
-func MayContainToken(path string) bool {
-	return tokenAtEnd().MatchString(path) || tokenInPath().MatchString("/"+path) // the path may be relative
-}
+// EndsLikeToken reports whether a token may have been pasted at the end of a path. [IsID] and [Text] take some tokens,
+// such as a UUID, for harmless text.
+func EndsLikeToken(path string) bool { return tokenAtEnd().MatchString(path) }
+
+// HasToken reports whether any element of a path ends with a whole bootstrap token. The path may be relative.
+func HasToken(path string) bool { return tokenInPath().MatchString("/" + path) }
 
 // IsHostName reports whether text can be the name of a node. Such a name never starts with a dash, so no command reads it as an
 // option.

@@ -156,12 +156,15 @@ func (o Options) maskText(text string, known ...string) string {
 // a token is treated as such text too.
 func (o Options) maskValues(f *logscan.Finding) message.Values {
 	values := maps.Clone(f.Values)
-	isManifest := f.Effect == message.Skips // its path comes from a directory listing, and a backup's date can look like a token
+	isManifest := f.Effect == message.Skips
+	mayHaveToken := func(path string) bool {
+		return secret.HasToken(path) || (!isManifest && secret.EndsLikeToken(path)) // the date in the name of a backup ends like a token
+	}
 	for name, value := range values {
 		switch {
 		case name == message.FreeText && isManifest && !o.ShowSecrets:
 			values[name] = secret.ManifestError(value)
-		case name == message.FreeText, !secret.IsValue(value), name == "path" && !isManifest && secret.MayContainToken(value):
+		case name == message.FreeText, !secret.IsValue(value), name == "path" && mayHaveToken(value):
 			values[name] = o.maskText(value, f.Pods...)
 		}
 	}
