@@ -9,7 +9,7 @@ import (
 // dirsCanSync is false: NTFS journals a rename by itself.
 const dirsCanSync = false
 
-// lockFlags is empty: Windows has no flag that refuses a link.
+// lockFlags is empty: on Windows, only the check before the open refuses a link.
 const lockFlags = 0
 
 var lockFileEx = syscall.NewLazyDLL("kernel32.dll").NewProc("LockFileEx")

@@ -106,7 +106,7 @@ func (o *migrateOptions) deferToOtherFile(f *migratedFile, otherPath, reasonPref
 	case isConverted:
 		f.markUnusedAndLost(reasonPrefix + "differs, and is broken or not newer")
 		if len(f.Losses) > 0 {
-			stale := o.source.shown(otherPath)
+			stale := o.source.shownToMove(otherPath)
 			f.Info = fmt.Sprintf("to keep this file's state, run `mv -n %s %s` and migrate again",
 				termtext.ShellPath(stale), termtext.ShellPath(stale+".stale"))
 		}

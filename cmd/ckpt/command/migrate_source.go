@@ -74,6 +74,15 @@ func (s *migrateSource) shown(file string) string {
 	return file
 }
 
+// shownToMove is like shown, but resolves the links to the file's directory. mv would follow them out of the node.
+func (s *migrateSource) shownToMove(file string) string {
+	dir, err := s.reader.Locate(filepath.Dir(file))
+	if err != nil || s.reader.Root == "" || dir == filepath.Join(s.reader.Root, filepath.Dir(file)) {
+		return s.shown(file)
+	}
+	return filepath.Join(dir, filepath.Base(file))
+}
+
 // parseRelease returns the release for a value of --kubelet. If the source belongs to a node, that may be "current" or "next".
 func (s *migrateSource) parseRelease(ctx context.Context, text string) (string, error) {
 	if text != host.Current && text != host.Next {

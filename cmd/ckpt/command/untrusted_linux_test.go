@@ -11,6 +11,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
@@ -45,13 +48,17 @@ func absolute(t *testing.T, path string) string {
 }
 
 func TestFixFindsABadLockBeforeItStopsTheKubelet(t *testing.T) {
-	for _, lock := range []string{".cpu_manager_state.lck", ".ckpt-fix.log.lck", ".ckpt-fix.pending.lck"} {
+	for lock, isLink := range map[string]bool{".cpu_manager_state.lck": false, ".ckpt-fix.log.lck": false, ".ckpt-fix.pending.lck": true} {
 		t.Run(lock, func(t *testing.T) {
 			good := brokenNode(t)
 			fakeUnit(t, "active running")
-			putLink(t, dir+lock, absolute(t, "machine"))
+			if isLink {
+				putLink(t, dir+lock, absolute(t, "machine"))
+			} else { // only the attempt to lock finds a directory
+				putScript(t, dir+lock+"/file", "")
+			}
 			code, said, now := fixNode(t)
-			if log, _ := os.ReadFile("log"); code == exitGood || now == good || len(log) > 0 || !strings.Contains(said, lock) {
+			if log, _ := os.ReadFile("log"); code == exitGood || now == good || len(log) > 0 || !strings.Contains(said, lock+`" is not a regular file; remove it`) {
 				t.Errorf("code %d, systemctl was told %q; want no stop, and the name of the lock file: %s", code, log, said)
 			}
 			if info, err := os.Stat("machine"); err != nil || info.Mode() != 0o600 {
@@ -59,9 +66,52 @@ func TestFixFindsABadLockBeforeItStopsTheKubelet(t *testing.T) {
 			}
 			replaceWith(t, dir+lock, func() error { return nil })
 			if code, said, now := fixNode(t); code != exitGood || now != good {
-				t.Errorf("without the link: code %d: %s", code, said)
+				t.Errorf("without that file: code %d: %s", code, said)
 			}
 		})
+	}
+}
+
+func TestDryRunFindsALinkInPlaceOfALockFile(t *testing.T) {
+	good := brokenNode(t)
+	putLink(t, dir+".cpu_manager_state.lck", "config.yaml")
+	says(t, "fix --dry-run --root host --machine machine --kubelet 1.36", exitBad, "the lock file ")
+	putScript(t, dir+fakenode.CPUFile, good)
+	says(t, "migrate --dry-run --in-place --kubelet 1.37 host", exitUndecided, "the lock file ")
+}
+
+func TestUndoInADirectoryThatHasBecomeALink(t *testing.T) {
+	good := brokenNode(t)
+	putScript(t, "data/file.ckpt-backup-20260101T000000Z", "old")
+	putScript(t, "data/file", good)
+	putLink(t, "logged/moved", "../data")
+	entry := `{"files":[{"file":"moved/file","was":%q,"is":%q}]}`
+	putScript(t, "logged/ckpt-fix.log", fmt.Sprintf(entry, rewrite.ContentHash([]byte("old")), rewrite.ContentHash([]byte(good))))
+	logged := rewrite.Open("", absolute(t, "logged"))
+	files, err := logged.PlanUndo(nil)
+	err = errors.Join(err, logged.Replace(files))
+	if now, _ := os.ReadFile("data/file"); err != nil || string(now) != "old" {
+		t.Errorf("got %q, %v; want the old content", now, err)
+	}
+}
+
+func TestUndoNamesABackupBesideOneThatItCannotPlace(t *testing.T) {
+	brokenNode(t)
+	putScript(t, dir+filepath.Base(fakenode.DeviceFile)+backupSuffix, "old")
+	putScript(t, dir+"device-plugins", "")
+	says(t, "fix --undo --dry-run --root host", exitUndecided, absolute(t, dir+fakenode.DeviceFile), "is not a directory")
+	putScript(t, dir+fakenode.CPUFile+backupSuffix, "old")
+	says(t, "fix --undo --dry-run --root host", exitBad, "sudo cp -p "+absolute(t, dir+fakenode.CPUFile))
+}
+
+func TestMigrateBehindAnAbsoluteLink(t *testing.T) {
+	good := brokenNode(t)
+	putScript(t, "host/data/cpu_manager_state", good)
+	putLink(t, "host"+node.StateDir, "/data")
+	says(t, "migrate --in-place --kubelet 1.37 host", exitGood, "ckpt verify --kubelet 1.37 --root ")
+	source := migrateSource{path: "host", node: &host.Options{Root: "host"}, reader: &input.Reader{Root: "host"}}
+	if got := source.shownToMove(node.StateDir + "/file"); got != "host/data/file" {
+		t.Errorf("mv would get %s, want host/data/file", got)
 	}
 }
 

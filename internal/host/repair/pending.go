@@ -2,6 +2,7 @@ package repair
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -105,6 +106,9 @@ func (j *Job) storePending(record pending) error {
 	store, err := filestore.Open(filestore.OS{}, j.kubelet().Dir)
 	if err == nil {
 		err = store.Write(rewrite.Pending, blob)
+	}
+	if _, isInTheWay := errors.AsType[*filestore.NotRegularError](err); isInTheWay {
+		err = fmt.Errorf("%w; remove it, and repeat your ckpt command", err)
 	}
 	if err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)

@@ -37,7 +37,7 @@ func checkNotProtected(path string) error {
 	return fmt.Errorf("%q is %s; first run sudo %s %s", path, state, command, termtext.ShellPath(path))
 }
 
-// copyAttributes gives the open file to the owner and the extended attributes of the file at the path from, which info describes.
+// copyAttributes copies the owner and the extended attributes from a path to an open file. info describes the file at that path.
 // Those attributes include the SELinux label and ACLs. A value that is already right is not set again, because setting it may be
 // forbidden.
 func copyAttributes(from string, info fs.FileInfo, to *os.File) error {

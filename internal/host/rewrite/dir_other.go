@@ -2,7 +2,7 @@
 
 package rewrite
 
-// guardFlags is empty: other systems have no flag that refuses a link.
+// guardFlags is empty: ckpt guards against a replaced file only on Unix.
 const guardFlags = 0
 
 // checkMayWriteIn always returns nil: on other systems, only a write shows whether it is allowed.

@@ -44,6 +44,7 @@ func (d *Dir) UnloggedBackups(only Selection) (map[string]string, error) {
 		return nil, err
 	}
 	found := map[string]string{}
+	var notLocated error
 	for _, path := range paths {
 		backups := backupsOf(filepath.Base(path), names)
 		if len(backups) == 0 {
@@ -53,13 +54,17 @@ func (d *Dir) UnloggedBackups(only Selection) (map[string]string, error) {
 		file, fileErr := d.root.locate(path)
 		newest, backupErr := d.root.locate(filepath.Join(dir, backups[len(backups)-1]))
 		if err := cmp.Or(fileErr, backupErr); err != nil {
-			return nil, err
+			notLocated = err
+			continue
 		}
 		saved, _ := d.readFile(newest) // a backup that cannot be read is still worth naming
 		current, _ := d.readFile(file)
 		if !logsReplacementOf(entries, saved) && !bytes.Equal(saved, current) {
 			found[file] = newest
 		}
+	}
+	if len(found) == 0 { // the error must not hide the other backups
+		return nil, notLocated
 	}
 	return found, nil
 }

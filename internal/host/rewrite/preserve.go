@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/kubeckpt/ckpt/filestore"
 	"github.com/kubeckpt/ckpt/internal/storemark"
@@ -19,9 +20,13 @@ type preservingFS struct {
 	dir string
 }
 
-// Open opens only a regular file or a directory. The store has checked the type, but a pod may have replaced the file since.
+// Open opens a regular file or a directory, and follows a link only to a directory. The store has checked the type, but a pod may
+// have replaced the file since.
 func (preservingFS) Open(name string) (filestore.File, error) {
 	f, err := os.OpenFile(name, os.O_RDONLY|guardFlags, 0)
+	if errors.Is(err, syscall.ELOOP) {
+		f, err = os.Open(name + "/")
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -53,7 +53,8 @@ func (root nodeRoot) locate(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return files.Locate(name)
+	located, err := files.Locate(name)
+	return located, withPath(err, path)
 }
 
 // read refuses a link in place of the file, because a write would refuse it too.

@@ -14,13 +14,18 @@ import (
 const trialSuffix = ".ckpt-trial"
 
 // CheckAttributes returns an error if not even root could replace one of the files or the log. That is so if the file is a mount
-// point, or if the file, its directory or the directory of its backups is immutable or append-only. CheckAttributes writes nothing.
+// point, or if the file, its directory or the directory of its backups is immutable or append-only. It is also so if a link has the
+// name of the lock file. CheckAttributes writes nothing.
 func (d *Dir) CheckAttributes(files []File) error {
 	paths := []string{filepath.Join(d.Path, Log)}
 	for _, f := range files {
 		paths = append(paths, f.Path)
 	}
 	for _, path := range paths {
+		lockFile := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".lck")
+		if info, err := os.Lstat(lockFile); err == nil && info.Mode()&fs.ModeSymlink != 0 {
+			return badLockError(lockFile)
+		}
 		for _, affected := range []string{path, filepath.Dir(path), backupDir(path)} {
 			if err := checkNotProtected(affected); err != nil {
 				return err

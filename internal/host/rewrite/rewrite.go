@@ -252,9 +252,13 @@ func explainError(path string, err error) error {
 	case errors.Is(err, syscall.EACCES):
 		return fmt.Errorf("%q: %w; try again with sudo", path, syscall.EACCES)
 	case isNotRegular && filepath.Ext(notRegular.Path) == ".lck":
-		return fmt.Errorf("ckpt needs the lock file %q, but that is not a regular file; remove it, and repeat your ckpt command", notRegular.Path)
+		return badLockError(notRegular.Path)
 	case strings.Contains(err.Error(), path):
 		return err
 	}
 	return fmt.Errorf("%q: %w", path, err)
+}
+
+func badLockError(lockFile string) error {
+	return fmt.Errorf("the lock file %q is not a regular file; remove it, and repeat your ckpt command", lockFile)
 }
