@@ -155,7 +155,8 @@ func (s *Store) openLockFile(path string) (f File, isReadOnly bool, err error) {
 // createLockFile creates a lock file that every user can open. Only a new file gets that mode, because an existing file may have a
 // second name.
 func (s *Store) createLockFile(path string) (File, error) {
-	const create, mode = os.O_RDWR | os.O_CREATE | os.O_EXCL, 0o644
+	// With lockFlags, package os need not set O_NONBLOCK itself, which saves system calls.
+	const create, mode = os.O_RDWR | os.O_CREATE | os.O_EXCL | lockFlags, 0o644
 	f, err := s.fs.OpenFile(path, create, mode)
 	if errors.Is(err, fs.ErrNotExist) { // somebody has removed the directory
 		if err = s.makeDir(s.dir); err == nil {
