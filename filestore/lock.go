@@ -132,7 +132,8 @@ func (s *Store) openLockFile(path string) (f File, isReadOnly bool, err error) {
 		return nil, false, err
 	}
 	if err != nil {
-		if f, err = s.createLockFile(path); !errors.Is(err, fs.ErrExist) {
+		f, err = s.createLockFile(path)
+		if !errors.Is(err, fs.ErrExist) {
 			return f, false, err
 		}
 	}
