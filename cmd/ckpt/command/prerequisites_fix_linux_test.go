@@ -18,7 +18,7 @@ var unmetPrerequisites = map[string][]nodeChange{
 	"expired":                       {expireClient},
 	"expired on":                    {embedExpired},
 	"current-context":               {emptyKubeconfig},
-	"not a valid kubeconfig":        {withUser(pairInFiles(clientPair, clientPair+madeUpToken))},
+	"may contain a secret":          {withUser(pairInFiles(clientPair, clientPair+madeUpToken))},
 	"own.key is missing":            {withUser(pairInFiles(clientPair, ownKey))},
 	"ca.crt is damaged":             {trustClientCA, emptyClientCA},
 	"has no line":                   {withIDRange(defaultIDs, 110*defaultIDs), withoutNodeFile("etc/subuid")},
