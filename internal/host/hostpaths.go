@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // hostPath returns the path at which this process reaches a path of the node. The result appears in messages, so it begins with the
@@ -39,13 +40,15 @@ func (r *reader) findLinkedPaths() {
 			names = append(names, node.UserNamespaceRecord(uid))
 		}
 	}
-	r.snap.LinkedPaths = map[string]string{}
+	var paths []string
 	for _, name := range names {
 		file := r.snap.PathOf(name)
-		for _, onNode := range []string{file, path.Dir(file)} {
-			if located := r.hostPath(onNode); located != r.snap.HostPath(onNode) {
-				r.snap.LinkedPaths[onNode] = located
-			}
+		paths = append(paths, file, path.Dir(file))
+	}
+	r.snap.LinkedPaths = map[string]string{}
+	for _, onNode := range sorted.Unique(paths) {
+		if located := r.hostPath(onNode); located != r.snap.HostPath(onNode) {
+			r.snap.LinkedPaths[onNode] = located
 		}
 	}
 }

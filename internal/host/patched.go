@@ -14,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -118,9 +119,6 @@ func (ch crossChecker) addMaybePatchedGap(err error) {
 	ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Model, Err: err, Next: "if this kubelet is not patched, add --kubelet " + asked})
 }
 
-// strictReservation are the releases that can keep reserved CPUs out of the shared pool.
-var strictReservation = kubelet.Span{From: "1.32"}
-
 // mayBePatched reports whether a vendor may have patched the node's kubelet to keep the reserved CPUs out of the pool of
 // CPUs that all containers share. That is possible for a vendor's build. It is also possible for any release before the
 // option strict-cpu-reservation existed, because only a patch could have that effect then.
@@ -134,7 +132,7 @@ func (ch crossChecker) mayBePatched() bool {
 	}
 	// AnyGate marks a kubelet that tolerates unknown feature gates, which the upstream kubelet does not.
 	isVendorKubelet := launch.IsVendorBuild(ch.snap.Kubelet.Version) || ch.snap.Vendor.AnyGate
-	upstreamOffersOption := strictReservation.Has(ch.snap.Kubelet.Release) // before that, only a patch could do it
+	upstreamOffersOption := startup.KnowsCPUOption(ch.snap.Kubelet.Release, cpualloc.OptionStrictReservation)
 	return isVendorKubelet || !upstreamOffersOption
 }
 

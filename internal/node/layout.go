@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // The kubelet's default directory, and where kubeadm puts its configuration and flags.
@@ -15,6 +16,9 @@ const (
 	ConfigFile   = StateDir + "/config.yaml"
 	KubeadmFlags = StateDir + "/kubeadm-flags.env"
 )
+
+// DeviceFile is the one state file outside the kubelet's directory. Its path does not depend on --root-dir.
+const DeviceFile = StateDir + "/device-plugins/" + startup.DeviceCheckpoint
 
 // DevicePluginSocket is the socket at which device plugins register with the kubelet. The path is relative to StateDir,
 // whatever --root-dir is.

@@ -208,8 +208,8 @@ func (s *Snapshot) IsBelowRoot() bool { return s.HostDir != s.Dir }
 
 // PathOf returns the path on the node of a state file, or of another file that name finds in the kubelet's directory.
 func (s *Snapshot) PathOf(name string) string {
-	if name == startup.DeviceCheckpoint { // --root-dir does not move this file
-		return path.Join(StateDir, "device-plugins", name)
+	if name == startup.DeviceCheckpoint {
+		return DeviceFile
 	}
 	return path.Join(s.Dir, name)
 }

@@ -105,8 +105,8 @@ func TestWriteWithoutFiles(t *testing.T) {
 // The kubelet empties its directory for device plugins, so the log has to be elsewhere.
 func TestWriteLogsInTheKubeletsDirectory(t *testing.T) {
 	root := ownMachine(t, noUnit)
-	putFile(t, root+deviceFile, "bad")
-	err := Write(t.Context(), root, []rewrite.File{{Path: deviceFile, Old: []byte("bad"), New: []byte("good")}})
+	putFile(t, root+node.DeviceFile, "bad")
+	err := Write(t.Context(), root, []rewrite.File{{Path: node.DeviceFile, Old: []byte("bad"), New: []byte("good")}})
 	if _, logErr := os.Stat(filepath.Join(root, node.StateDir, rewrite.Log)); err != nil || logErr != nil {
 		t.Error(err, logErr)
 	}

@@ -123,7 +123,7 @@ func (p *Plan) merge(other Plan) {
 func (r Request) planFor(ctx context.Context, o owner, files []NamedFile) (Plan, error) {
 	plan := Plan{Scope: NamedFiles, Dir: o.dir, Outlook: Unsure, Risks: unchecked, Harm: unchecked}
 	if o.isNode {
-		plan.onNode, plan.oldLogDir = true, oldLogDir(o.root, deviceFile)
+		plan.onNode, plan.oldLogDir = true, oldLogDir(o.root, node.DeviceFile)
 		if err := r.assessOnNode(ctx, &plan, o.root, files); err != nil {
 			return Plan{}, err
 		}

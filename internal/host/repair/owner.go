@@ -7,12 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
-	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
-
-// deviceFile is the one state file outside the kubelet's directory. Its path does not depend on --root-dir.
-const deviceFile = node.StateDir + "/device-plugins/" + startup.DeviceCheckpoint
 
 // owner is the node whose kubelet uses a file, or else the directory in which the file lies. Each owner has one log.
 type owner struct {

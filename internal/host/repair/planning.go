@@ -64,7 +64,7 @@ func (r Request) planForNode(ctx context.Context, v views) (Plan, error) {
 	case fix.Undecided() != nil: // evidence is missing, so the kubelet's start cannot be simulated
 		return Plan{}, fix.Undecided()
 	}
-	plan := Plan{Assessment: fix, onNode: true, oldLogDir: oldLogDir(root, deviceFile), namesSeveralFiles: len(r.files) > 1}
+	plan := Plan{Assessment: fix, onNode: true, oldLogDir: oldLogDir(root, node.DeviceFile), namesSeveralFiles: len(r.files) > 1}
 	if plan.namesSeveralFiles {
 		plan.FilesOutcome, err = fix.After.OutcomeOfFiles(r.files)
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -27,7 +28,7 @@ func Undo(ctx context.Context, r Request, names []string) (Plan, error) {
 		return plan, nil // without the directory, there is nothing to undo
 	}
 	if o.isNode {
-		plan.oldLogDir = oldLogDir(o.root, cmp.Or(onNode, deviceFile))
+		plan.oldLogDir = oldLogDir(o.root, cmp.Or(onNode, node.DeviceFile))
 	} else if logDirs := r.logDirsOf(names); len(logDirs) > 0 {
 		plan.Dir, plan.oldLogDir = logDirs[0], logDirs[len(logDirs)-1]
 	}

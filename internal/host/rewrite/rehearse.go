@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/collections"
 )
 
 // trialSuffix ends the names of the files that Rehearse writes. If a crash leaves one behind, the next run removes it.
@@ -88,11 +90,14 @@ func (d *Dir) Rehearse(ctx context.Context, files []File) error {
 			return explainError(trial.original, err)
 		}
 	}
+	var written []string
 	for _, f := range files {
-		for _, path := range []string{f.Path, filepath.Join(cmp.Or(f.LogDir, d.Path), Log)} {
-			if err := d.tryLock(ctx, path); err != nil {
-				return explainError(path, err)
-			}
+		written = append(written, f.Path)
+		written = collections.AppendUnique(written, filepath.Join(cmp.Or(f.LogDir, d.Path), Log))
+	}
+	for _, path := range written {
+		if err := d.tryLock(ctx, path); err != nil {
+			return explainError(path, err)
 		}
 	}
 	return nil
