@@ -123,7 +123,7 @@ func (s *Store) tryLock(path string) (File, error) {
 	return nil, err
 }
 
-// openLockFile opens or creates a lock file. It returns neither a file nor an error if the holder of the lock has just removed it.
+// openLockFile opens or creates a lock file. It returns nil and no error if the lock's holder has just removed the file.
 //
 // A link is refused and left in place. If two processes each removed it, both could get the lock.
 func (s *Store) openLockFile(path string) (f File, isReadOnly bool, err error) {
@@ -153,8 +153,8 @@ func (s *Store) openLockFile(path string) (f File, isReadOnly bool, err error) {
 	return f, isReadOnly, err
 }
 
-// createLockFile creates a lock file that every user can open. Only a new file gets that mode, because an existing file may have a
-// second name.
+// createLockFile creates a lock file that every user can open. The mode of an existing lock file is never changed, because that
+// file may be a hard link to another.
 func (s *Store) createLockFile(path string) (File, error) {
 	// With lockFlags, package os need not set O_NONBLOCK itself, which saves system calls.
 	const create, mode = os.O_RDWR | os.O_CREATE | os.O_EXCL | lockFlags, 0o644
@@ -165,7 +165,7 @@ func (s *Store) createLockFile(path string) (File, error) {
 		}
 	}
 	if err == nil {
-		_ = s.chmod(f, path, mode) // overrides the umask; the lock also works without that
+		_ = s.chmod(f, path, mode) // overrides the umask; the lock works even if this fails
 	}
 	return f, err
 }

@@ -25,8 +25,8 @@
 // Only regular files are read, replaced or removed.
 //
 // While a key is being changed, the directory also contains .KEY.lck and .KEY.tmp, and .KEY.nxt if another process is waiting. If a
-// crash or a failed lock leaves these files behind, the next change of that key removes them. If a symbolic link has the name
-// .KEY.lck, changes of that key fail with a [NotRegularError] until you remove the link. On Windows, the store may follow it instead.
+// crash or a failed lock leaves these files behind, the next change of that key removes them. The store refuses a symbolic link
+// in place of .KEY.lck. On Windows, it may follow that link instead.
 //
 // A new file gets the mode 0600, unless [Store.Mode] is set. A new directory gets 0755, less the umask. A replaced file keeps its
 // mode and, where permitted, its owner. If the process cannot read the old file, its replacement is treated as a new file.

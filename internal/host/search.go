@@ -31,7 +31,7 @@ type search struct {
 	nodeParents map[string]bool // the directories of an archive above a node that was already yielded and removed
 	searched    int             // how many directories findNodesBelow has listed; see maxSearched
 	top         string          // where the search began, without links
-	// hasRootBelow has the results of hasNodeRootBelow. Without it, links between directories would multiply the work.
+	// hasRootBelow caches the results of hasNodeRootBelow. Without it, links between directories would multiply the work.
 	hasRootBelow map[subtree]bool
 }
 
@@ -126,7 +126,7 @@ func (s *search) hasNodeRootBelow(dir string, levels int) bool {
 	if s.opts.Archive != nil && s.isLink(dir) { // in an archive, a path through a link is never the root of a node
 		return false
 	}
-	realDir, err := s.files.Resolve(dir) // this fails in an archive, whose content changes while it is read
+	realDir, err := s.files.Resolve(dir) // this fails in an archive, so nothing is cached for one
 	if found, isKnown := s.hasRootBelow[subtree{realDir, levels}]; isKnown {
 		return found
 	}

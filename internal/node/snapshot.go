@@ -45,7 +45,7 @@ type Snapshot struct {
 
 	// Root is the directory in which this process finds the node, or "" for this machine.
 	Root string
-	// LinkedPaths has the results of HostPath for those files and directories whose path on the node has a link.
+	// LinkedPaths maps a path on the node that leads through a link to its target below Root. See HostPath.
 	LinkedPaths map[string]string
 	// HostDir is the path by which this process reaches Dir. NoDir is set if that directory does not exist.
 	HostDir string
@@ -206,7 +206,7 @@ func (s *Snapshot) NoKubelet() bool {
 // --root /host.
 func (s *Snapshot) IsBelowRoot() bool { return s.HostDir != s.Dir }
 
-// PathOf returns the path on the node of a state file, or of another file that name finds in the kubelet's directory.
+// PathOf returns the path of a file on the node. name is the base name of a state file, or a path within the kubelet's directory.
 func (s *Snapshot) PathOf(name string) string {
 	if name == startup.DeviceCheckpoint {
 		return DeviceFile

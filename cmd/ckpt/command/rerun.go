@@ -57,7 +57,7 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 			for _, one := range f.Value.(pflag.SliceValue).GetSlice() {
 				words = append(words, "--"+f.Name, termtext.ShellWord(one))
 			}
-		case f.Name == "kubelet-flags": // only this value starts with a dash without being a path
+		case f.Name == "kubelet-flags": // ShellPath would put "./" before the first flag
 			words = append(words, "--"+f.Name, termtext.ShellWord(value))
 		case f.NoOptDefVal == "": // it needs a value
 			words = append(words, "--"+f.Name, termtext.ShellPath(value))

@@ -25,8 +25,8 @@ func (r *Reader) Resolve(path string) (string, error) {
 	return resolved, nil
 }
 
-// Locate is like Resolve, with two differences. The directories on the path need not exist, and the result begins with r.Root as
-// it is spelled. Use it for a path that is printed or compared.
+// Locate is like Resolve, with two differences. The directories on the path need not exist, and links in r.Root itself are not
+// resolved. Use it for a path that is printed or compared.
 func (r *Reader) Locate(path string) (located string, err error) {
 	switch {
 	case r.Archive != nil:

@@ -25,7 +25,7 @@ var (
 	plainUnitName = lazyregexp.New(`^[\w\\][-\w.:@\\]*$`)
 )
 
-// IsPlainUnitName reports whether name is safe to pass to systemctl, which could take another name for an option, a pattern or a path.
+// IsPlainUnitName reports whether name is safe to pass to systemctl. systemctl can read other names as options, patterns or paths.
 func IsPlainUnitName(name string) bool { return plainUnitName().MatchString(name) }
 
 // maxServices limits how many services are examined, and also how many kubelet processes.

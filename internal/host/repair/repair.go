@@ -148,7 +148,7 @@ func (j *Job) Apply(ctx context.Context) error {
 	if !j.Needed() {
 		return nil
 	}
-	dir, err := os.Open(j.Plan.Dir + "/") // with the slash, a pipe in its place is an error, and does not block
+	dir, err := os.Open(j.Plan.Dir + "/") // without the slash, a pipe would block
 	if err != nil {
 		return err
 	}

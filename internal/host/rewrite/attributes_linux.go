@@ -57,7 +57,7 @@ func copyAttributes(from string, info fs.FileInfo, to *os.File) error {
 	return nil
 }
 
-// copyXattrs copies the extended attributes of the file at the path from to the descriptor to. It follows no link at from. It does
+// copyXattrs copies the extended attributes from a path to a file descriptor, without following a link at that path. It does
 // nothing if the file system has no extended attributes.
 func copyXattrs(from string, to int) error {
 	names, err := readWithGrowingBuffer(func(buf []byte) (int, error) { return unix.Llistxattr(from, buf) })

@@ -63,7 +63,7 @@ func (d *Dir) UnloggedBackups(only Selection) (map[string]string, error) {
 			found[file] = newest
 		}
 	}
-	if len(found) == 0 { // the error must not hide the other backups
+	if len(found) == 0 { // one bad path must not hide the backups of other files
 		return nil, notLocated
 	}
 	return found, nil

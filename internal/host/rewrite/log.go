@@ -165,8 +165,8 @@ func (d *Dir) newEntry(files []File) (Entry, error) {
 	return entry, nil
 }
 
-// These limits bound the memory and the time that a log takes. The size alone does not, because a change can be as short as "{}".
-// A log that ckpt writes reaches maxLogSize before the other two.
+// These limits bound the memory and the time needed to read a log. A limit on the size is not enough, because a change can be as
+// short as "{}". A log that ckpt writes reaches maxLogSize first.
 const (
 	maxLogSize    = 8 << 20
 	maxLogValues  = 500_000

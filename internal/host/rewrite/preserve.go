@@ -51,7 +51,7 @@ func (p preservingFS) OpenFile(name string, flag int, perm fs.FileMode) (filesto
 	return newFile{File: f, original: filepath.Join(p.dir, originalName)}, nil
 }
 
-// newFile is a file that has just been created, and is to look like the file at the path original.
+// newFile is a file that has just been created. original is the path of the file whose attributes it gets.
 type newFile struct {
 	*os.File
 	original string

@@ -8,10 +8,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/launch"
 )
 
-// The limits for the command line of one process, and for those of all processes that look like a kubelet.
 const (
-	maxCommandLine  = 1 << 20
-	maxCommandLines = 8 << 20
+	maxCommandLine  = 1 << 20 // bytes for one process
+	maxCommandLines = 8 << 20 // bytes for all processes that look like a kubelet
 )
 
 // findKubeletPID returns the ID of a kubelet process whose --root-dir is dir, or "" if no such process is visible. Looking
@@ -53,8 +52,8 @@ func isKubeletOf(files *input.Reader, procDir, stateDir string) bool {
 
 // rootOfProcess returns the path at which this process reaches the root directory of the process with the directory procDir.
 //
-// Only the kernel can follow its own link /proc/PID/root, which has the size 0. In a copy of a node, that is an ordinary link. It
-// could lead anywhere, so it counts only if it names the root of the copy.
+// On a running system, /proc/PID/root is a special link that only the kernel can follow. Such a link has the size 0. In a copy of a
+// node, it is an ordinary link that could lead anywhere. So it is used there only if it leads to the root of the copy.
 func rootOfProcess(files *input.Reader, procDir string) (root string, isKnown bool) {
 	link, err := files.Lstat(procDir + "/root")
 	if err != nil {

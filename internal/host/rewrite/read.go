@@ -14,7 +14,7 @@ import (
 type source interface {
 	// read returns the content of a regular file, or nil if the file does not exist.
 	read(path string, limit int64) ([]byte, error)
-	// list returns the names in a directory that may be those of regular files, sorted.
+	// list returns the sorted names in a directory, without subdirectories and special files.
 	list(dir string) ([]string, error)
 }
 

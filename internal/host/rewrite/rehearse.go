@@ -16,8 +16,8 @@ import (
 const trialSuffix = ".ckpt-trial"
 
 // CheckAttributes returns an error if not even root could replace one of the files or the log. That is so if the file is a mount
-// point, or if the file, its directory or the directory of its backups is immutable or append-only. It is also so if a link has the
-// name of the lock file. CheckAttributes writes nothing.
+// point, or if the file, its directory or the directory of its backups is immutable or append-only. It also fails for a symbolic
+// link in place of a lock file. CheckAttributes writes nothing.
 func (d *Dir) CheckAttributes(files []File) error {
 	paths := []string{filepath.Join(d.Path, Log)}
 	for _, f := range files {

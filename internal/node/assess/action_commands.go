@@ -71,8 +71,8 @@ func (cmd commands) statePath(name string) string {
 	return termtext.ShellPath(path.Join(cmd.pathForCommand(path.Dir(file)), path.Base(file)))
 }
 
-// copyCommand returns the command that copies one file in the kubelet's directory to another. cp follows links, so it gets their
-// targets. program is cp with its options.
+// copyCommand returns the command that copies one file in the kubelet's directory to another. cp would follow a link out of the
+// root, so the command names the link's target. program is cp with its options.
 func (cmd commands) copyCommand(program, from, to string) string {
 	quote := func(name string) string { return termtext.ShellPath(cmd.pathForCommand(cmd.Node.PathOf(name))) }
 	return "sudo " + program + " " + quote(from) + " " + quote(to)

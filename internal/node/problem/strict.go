@@ -18,7 +18,7 @@ import (
 // sign is that the CPUs which the file lacks are exactly the reserved ones.
 func (f *finder) looksStrictlyReserved(lacking cpulist.List) bool {
 	writer := cmp.Or(f.input.Previous, f.input.Releases[0])
-	// This step shows that the kubelet wants the CPUs in the shared pool. Result.ReservedCPUs would be empty after an earlier fault.
+	// The failed step names the reserved CPUs that the shared pool lacks. Result.ReservedCPUs is empty after an earlier fault.
 	areReserved := func(step startup.Step) bool {
 		return step.Cause == finding.ReservedCPUs && step.Machine == lacking.String()
 	}
@@ -32,7 +32,7 @@ func (f *finder) mayPodHaveReserved(reserved cpulist.List) bool {
 	if f.input.Running == nil {
 		return len(unlisted.Pods) > 0 || unlisted.Unread || !unlisted.All
 	}
-	// The inferred assignments cannot tell, because they never include reserved CPUs.
+	// This reads the containers' own CPUs, because inferred assignments never include reserved CPUs.
 	isPinnedThere := func(c running.Container) bool { return !c.CPUs.IsEmpty() && c.CPUs.IsSubsetOf(cpuset.New(reserved...)) }
 	mayHaveThem := func(pod running.Pod) bool {
 		return pod.Unknown != "" || slices.ContainsFunc(pod.Containers, isPinnedThere)

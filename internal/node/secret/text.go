@@ -79,8 +79,9 @@ func Text(text string, known ...Words) string {
 	text = maskCredentials(text)
 	// Then judge each phrase (the text between spaces, quotes and brackets) as a whole, so that no piece of a token remains.
 	return phrase().ReplaceAllStringFunc(text, func(onePhrase string) string {
-		withoutUIDs := generatedID().ReplaceAllString(onePhrase, "-")                   // UIDs and the hashes in pod names look random, but are harmless
-		if allWords(withoutUIDs, isHarmless) && !tokenInPath().MatchString(onePhrase) { // a token of letters looks like words
+		withoutUIDs := generatedID().ReplaceAllString(onePhrase, "-") // UIDs and the hashes in pod names look random, but are harmless
+		// A token that has only letters would pass for harmless words.
+		if allWords(withoutUIDs, isHarmless) && !tokenInPath().MatchString(onePhrase) {
 			return onePhrase
 		}
 		return Hidden

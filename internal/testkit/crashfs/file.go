@@ -173,6 +173,17 @@ func (h *file) Truncate(size int64) error {
 	return nil
 }
 
+// Chmod sets the permissions of the file.
+func (h *file) Chmod(mode fs.FileMode) error {
+	n, err := h.use("chmod", always)
+	if err != nil {
+		return err
+	}
+	defer h.fs.mu.Unlock()
+	h.fs.do(Op{Kind: Chmod, Ino: h.ino, Name: h.base, Mode: n.mode&fs.ModeType | mode&fs.ModePerm})
+	return nil
+}
+
 func (h *file) Sync() error {
 	n, err := h.use("sync", always)
 	if err != nil {
@@ -263,14 +274,3 @@ func (i info) Mode() fs.FileMode  { return i.mode }
 func (i info) ModTime() time.Time { return time.Time{} }
 func (i info) IsDir() bool        { return i.mode.IsDir() }
 func (i info) Sys() any           { return nil }
-
-// Chmod sets the permissions of the file.
-func (h *file) Chmod(mode fs.FileMode) error {
-	n, err := h.use("chmod", always)
-	if err != nil {
-		return err
-	}
-	defer h.fs.mu.Unlock()
-	h.fs.do(Op{Kind: Chmod, Ino: h.ino, Name: h.base, Mode: n.mode&fs.ModeType | mode&fs.ModePerm})
-	return nil
-}

@@ -158,7 +158,8 @@ func (o Options) maskValues(f *logscan.Finding) message.Values {
 	values := maps.Clone(f.Values)
 	isManifest := f.Effect == message.Skips
 	mayHaveToken := func(path string) bool {
-		return secret.HasToken(path) || (!isManifest && secret.EndsLikeToken(path)) // the date in the name of a backup ends like a token
+		// The backup of a manifest often ends with a date, which looks like the end of a token.
+		return secret.HasToken(path) || (!isManifest && secret.EndsLikeToken(path))
 	}
 	for name, value := range values {
 		switch {
